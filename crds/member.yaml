@@ -653,7 +653,8 @@ spec:
                     expect there (Unknown after a database recovery, until the host has listed them). SysctlsSufficient,
                     KernelModulesAvailable, UserNamespacesUnrestricted, ShutdownUnitActive and LxcfsRunning are the host checks
                     that "muster doctor" shows, refreshed every minute; those that do not apply are absent. ManifestProblems: a file
-                    in one of the member's manifests directories was not applied, or has a warning.
+                    in one of the member's manifests directories was not applied, or has a warning. Simulated: the member's
+                    instances, disks and networks are not real (absent on a real member).
                   type: array
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys: [type]

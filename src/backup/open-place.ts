@@ -2,6 +2,7 @@ import { secrets } from '../api/builtin.ts';
 import { decodeSecretText } from '../api/formats/secret-text.ts';
 import type { BackupSchedule } from '../api/generated/backup-schedule.ts';
 import { systemNamespace } from '../api/names.ts';
+import { refuseIfIsolated } from '../base/isolation.ts';
 import type { ClusterReader } from '../runtime/cluster-api.ts';
 import { BackupDirectory } from './backup-directory.ts';
 import { isBucket, type BackupStore, type BucketAccess } from './backup-store.ts';
@@ -29,6 +30,7 @@ export async function openPlace(
   signal: AbortSignal,
 ): Promise<Place> {
   const { to, region, credentialsSecretName = '', keySecretName } = spec;
+  refuseIfIsolated(`use ${to}`);
   if (!isBucket(to)) await deps.probeDirectory(to, signal);
   const resolved = isBucket(to) ? undefined : await deps.resolvePath(to, signal);
   const readAccess = async (): Promise<BucketAccess> => {

@@ -66,9 +66,9 @@ function addRunOptions(command: Command): Command {
     .addOption(
       new Option(
         '--drivers <family>',
-        'real, or sim to simulate instances, networks and disks (for scale tests)',
+        'real; sim to simulate instances, networks and disks; isolated to also contact nothing but the members',
       )
-        .choices(['real', 'sim'])
+        .choices(['real', 'sim', 'isolated'])
         .default('real')
         .hideHelp(),
     );

@@ -7,6 +7,10 @@ export async function openHost(drivers: DriverFamily, given: HostDeps): Promise<
     lxcfsDirectory: findLxcfsDirectory(process.env),
   };
   if (drivers === 'real') return createHost(deps);
+  if (drivers === 'isolated') {
+    const { createIsolatedHost } = await import('../hostagent/sim/create-isolated-host.ts');
+    return createIsolatedHost(deps);
+  }
   const { createSimHost } = await import('../hostagent/sim/create-sim-host.ts');
   return createSimHost(deps);
 }

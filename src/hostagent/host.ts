@@ -1,4 +1,5 @@
 import { join } from 'node:path';
+import type { Image } from '../api/generated/image.ts';
 import type { Clock } from '../base/clock.ts';
 import type { HostSettings } from '../base/host-checks/check-host-settings.ts';
 import { findLxcfsDirectory } from '../base/lxcfs.ts';
@@ -11,6 +12,8 @@ import { createHostPaths, type HostPaths } from './host-paths.ts';
 import { makePlaces, type HostPlaces } from './host-places.ts';
 import { createCompressor, type Compress } from './image/compress.ts';
 import { createImageStore, type ImageStore } from './image/image-store.ts';
+import type { ImageSource } from './image/import-image.ts';
+import type { HostFacts } from './member/host-facts.ts';
 import { createRegistryFinder, type FindInRegistry } from './image/oci/pull-image.ts';
 import { removeWorkshop } from './image/oci/workshop.ts';
 import { listDirectory } from './exec/list-directory.ts';
@@ -56,8 +59,11 @@ import { ZoneServer } from './zone/zone-server.ts';
 import { BgpSpeaker } from './bgp/bgp-speaker.ts';
 import { createObstacleFinder, type FindObstacles } from './network/foreign/foreign-firewalls.ts';
 
-/** `real` manages this host. `sim` only simulates it, for scale tests, and is never the default. */
-export type DriverFamily = 'real' | 'sim';
+/**
+ * `real` manages this host. `sim` only simulates it, for tests. `isolated` is the simulation for users' manifests, which also
+ * leaves alone the servers, programs and paths that they name.
+ */
+export type DriverFamily = 'isolated' | 'real' | 'sim';
 
 export interface HostDeps {
   readonly commands: CommandRunner;
@@ -88,6 +94,10 @@ export interface Host {
   readonly compress?: Compress;
   /** Looks up images in OCI registries. Absent where instances are simulated. */
   readonly findInRegistry?: FindInRegistry;
+  /** Replaces the download of an image. Present only on an isolated host. */
+  readonly openPlaceholder?: (image: Image) => ImageSource;
+  /** Replaces the inspection of this host. Present only on an isolated host. */
+  readonly readFacts?: (signal: AbortSignal) => Promise<HostFacts>;
   readonly virtualAddress: VirtualAddressDriver;
   readonly zones: ZoneServer;
   readonly bgp: BgpSpeaker;

@@ -10,6 +10,7 @@ import { asUpgrade, type UpgradeResponse } from '../apiserver/http/upgrade.ts';
 import type { SubresourceRequest } from '../apiserver/subresources/streamed-subresource.ts';
 import type { Clock } from '../base/clock.ts';
 import { createDeadline } from '../base/deadline.ts';
+import { isIsolated } from '../base/isolation.ts';
 import type { Session } from '../hostagent/exec/session.ts';
 import type { InstanceDriver, InstanceProgram } from '../hostagent/instance/driver.ts';
 import { openInstance } from './open-instance.ts';
@@ -40,12 +41,14 @@ export class SessionServer {
   }
 
   exec(asked: SubresourceRequest, driver: InstanceDriver): Promise<void> {
+    refuseSimulated(asked);
     const program = readProgram(asked.query);
     const open: OpenSession = (hostName, signal) => driver.open(hostName, program, signal);
     return asked.query.has('keep') ? this.#keep(asked, driver, open) : this.#serve(asked, driver, open);
   }
 
   console(asked: SubresourceRequest, driver: InstanceDriver): Promise<void> {
+    refuseSimulated(asked);
     const type = asked.query.get('type') ?? 'console';
     if (type === 'vnc' && driver.screen !== undefined) return this.#serve(asked, driver, driver.screen);
     if (type !== 'console')
@@ -55,6 +58,7 @@ export class SessionServer {
 
   /** Port forwarding: opens any number of connections to ports inside the instance. */
   async ports(asked: SubresourceRequest, driver: InstanceDriver): Promise<void> {
+    refuseSimulated(asked);
     const { request, signal } = asked;
     const response = requireUpgrade(asked);
     const protocol = chooseProtocol(request, [portProtocols[isSpdy(request) ? 'spdy' : 'websocket']]);
@@ -197,4 +201,11 @@ function readVariable(text: string): readonly [string, string] {
   const [, name, value] = /^([^=\0]+)=([^\0]*)$/s.exec(text) ?? [];
   if (name !== undefined && value !== undefined) return [name, value];
   throw apiError('BadRequest', `env must be NAME=VALUE, not "${text}"`);
+}
+
+function refuseSimulated({ object }: SubresourceRequest): void {
+  if (!isIsolated()) return;
+  const { metadata } = object as unknown as Instance; // the Instance was validated when stored
+  const cause = `instance ${metadata.name} is simulated, so it has no programs, files, console or ports`;
+  throw apiError('BadRequest', `${cause}; real instances need "npm start -- --real" with root's privileges`);
 }

@@ -2,6 +2,7 @@ import { computed } from '@preact/signals';
 import { useEffect, useRef } from 'preact/hooks';
 
 import { clientAddressOf } from '../../src/api/cluster/client-address.ts';
+import { isSimulated } from '../../src/api/cluster/simulated.ts';
 import { members } from '../../src/api/generated/resources.ts';
 import { listObjects, staleSinceMs } from '../api/objects.ts';
 import { session, silentSinceMs } from '../api/session.ts';
@@ -34,6 +35,15 @@ export function Pulse() {
         ? `${hasQuorum ? 'Live' : 'Read-only'} · ${member}`
         : `Disconnected since ${formatTime(notLiveSinceMs.value)}`}
     </span>
+  );
+}
+
+export function SimulationBanner() {
+  if (!listObjects(members).items.some(isSimulated)) return null;
+  return (
+    <p class="notice warn banner" role="note">
+      This cluster is simulated: its instances run no programs, and their disks and networks are not real.
+    </p>
   );
 }
 

@@ -10,7 +10,7 @@ import { Icon } from '../widgets/icon.tsx';
 import { MenuLayer } from '../widgets/menu.tsx';
 import { PageHead } from '../widgets/parts.tsx';
 import { Toasts } from '../widgets/toasts.tsx';
-import { Banner } from './connection.tsx';
+import { Banner, SimulationBanner } from './connection.tsx';
 import { Logo } from './logo.tsx';
 import { currentRoute, RoutedPage, sectionOf } from './routed-page.tsx';
 import { TopBar } from './top-bar.tsx';
@@ -42,6 +42,7 @@ export function Frame() {
       <TopBar />
       <main ref={main} tabIndex={0}>
         <Banner />
+        <SimulationBanner />
         <Guarded key={path} />
         <MenuLayer />
       </main>

@@ -227,7 +227,7 @@ export interface MemberStatus {
    */
   strays?: MemberStatusStray[] | undefined;
   /**
-   * Online is True while the leader receives the member's heartbeats. NeedsReboot: the host has updates that need a reboot. DiskPressure: the database's disk is nearly full. InstancesBounded: instances cannot use up the memory and processes that the host needs. Strays: the host has instances or volumes that the cluster does not expect there (Unknown after a database recovery, until the host has listed them). SysctlsSufficient, KernelModulesAvailable, UserNamespacesUnrestricted, ShutdownUnitActive and LxcfsRunning are the host checks that "muster doctor" shows, refreshed every minute; those that do not apply are absent. ManifestProblems: a file in one of the member's manifests directories was not applied, or has a warning.
+   * Online is True while the leader receives the member's heartbeats. NeedsReboot: the host has updates that need a reboot. DiskPressure: the database's disk is nearly full. InstancesBounded: instances cannot use up the memory and processes that the host needs. Strays: the host has instances or volumes that the cluster does not expect there (Unknown after a database recovery, until the host has listed them). SysctlsSufficient, KernelModulesAvailable, UserNamespacesUnrestricted, ShutdownUnitActive and LxcfsRunning are the host checks that "muster doctor" shows, refreshed every minute; those that do not apply are absent. ManifestProblems: a file in one of the member's manifests directories was not applied, or has a warning. Simulated: the member's instances, disks and networks are not real (absent on a real member).
    */
   conditions?: Condition[] | undefined;
 }

@@ -1,5 +1,6 @@
 import type { LookupAddress } from 'node:dns';
 import { Resolver } from 'node:dns/promises';
+import { refuseIfIsolated } from '../isolation.ts';
 
 /**
  * Resolves a name that a tenant or another cluster has chosen, and rejects if it has no address. Queries DNS directly: the C
@@ -7,6 +8,7 @@ import { Resolver } from 'node:dns/promises';
  */
 export async function resolveName(host: string, signal?: AbortSignal): Promise<readonly LookupAddress[]> {
   signal?.throwIfAborted();
+  refuseIfIsolated(`resolve ${host}`);
   const resolver = new Resolver({ timeout: 5_000, tries: 2 });
   const cancel = (): void => resolver.cancel();
   signal?.addEventListener('abort', cancel, { once: true });

@@ -2,6 +2,7 @@ import { connect as connectTcp, type Socket } from 'node:net';
 import { connect as connectTls } from 'node:tls';
 import type { OvnCredentials } from '../../api/network/ovn.ts';
 import { describeError } from '../../base/describe-error.ts';
+import { refuseIfIsolated } from '../../base/isolation.ts';
 
 interface Message {
   readonly id?: unknown;
@@ -33,6 +34,7 @@ export class OvsdbConnection implements Disposable {
   #failure: Error | undefined;
 
   constructor(remote: string, credentials: OvnCredentials | undefined, signal: AbortSignal) {
+    refuseIfIsolated(`contact ${remote}`);
     const [, method, host = '', port] = /^(ssl|tcp):\[?(.*?)\]?:(\d+)$/.exec(remote) ?? [];
     const target = { host, port: Number(port) };
     // Like OVN's own programs, check only the issuer: OVN's usual certificates name no host.

@@ -1,6 +1,7 @@
 import { writeFile } from 'node:fs/promises';
 import { systemClock } from '../../base/clock.ts';
 import { describeError } from '../../base/describe-error.ts';
+import { isolateProcess } from '../../base/isolation.ts';
 import { createLogger, type Logger, type LogLevel } from '../../base/logger.ts';
 import { readVersion } from '../../base/release-root.ts';
 import { readShutdownUnitState } from '../../base/shutdown-unit.ts';
@@ -32,13 +33,14 @@ const stopSignals = ['SIGINT', 'SIGTERM', 'SIGPWR'] as const;
 
 /** Runs the member until it gets a stop signal. A second signal exits at once. */
 export async function runUntilSignal(flags: RunFlags): Promise<void> {
+  if (flags.drivers === 'isolated') isolateProcess();
   const dataDir = describeDataDir(flags.dataDir);
   // Check the version before reading the configuration, because a newer release may have changed its format.
   await requireSupportedVersion(dataDir);
   const { name } = await requireConfig(dataDir);
   await using _lock = await lockDataDir(dataDir);
   const logger = createLogger({ level: flags.logLevel, name: 'musterd' });
-  await surviveLackOfMemory(logger);
+  if (flags.drivers !== 'isolated') await surviveLackOfMemory(logger);
   const stop = catchSignals(logger.child({ member: name }));
   await migrateDataDir(dataDir, logger.child({ member: name }));
   while (await runOnce(flags, { dataDir, stop, logger })) stop.starting();

@@ -1,3 +1,4 @@
+import { refuseIfIsolated } from '../../base/isolation.ts';
 import type { CommandRunner } from './command.ts';
 import { HostError, isHostError } from './host-error.ts';
 
@@ -11,6 +12,7 @@ export async function runHook(
   signal: AbortSignal,
   args: readonly string[] = [],
 ) {
+  refuseIfIsolated(`run ${program}`);
   try {
     await commands.run({ program, args, input: { kind: 'text', text }, timeoutMs }, signal);
     return { exitCode: 0, stderr: '' };

@@ -6,6 +6,7 @@ import {
   type GitFetcher,
   type GitRequest,
 } from '../../api/cluster/git.ts';
+import { refuseIfIsolated } from '../../base/isolation.ts';
 import { briefLine } from '../../base/plain-line.ts';
 import type { CommandRunner } from '../exec/command.ts';
 import { findServer } from './find-server.ts';
@@ -27,6 +28,7 @@ export function createGitFetcher(
   let clearing: Promise<void> | undefined;
   return {
     async fetch(request, signal) {
+      refuseIfIsolated('fetch from Git');
       const { spec, known } = request;
       if (known !== undefined && spec.commit === known) return undefined;
       // The first fetch removes the files that a killed musterd has left behind.

@@ -68,6 +68,8 @@ export interface ContentSource {
 export interface ImageStoreDeps {
   readonly commands: CommandRunner;
   readonly directory: string;
+  /** Stores content under the wanted digest without verifying it, so that a placeholder can stand for a pinned image. */
+  readonly holdsPlaceholders?: true;
 }
 
 /** Omits the path, because the data directory may be moved. */
@@ -169,7 +171,8 @@ async function receive(
   try {
     const { metadataBytes } = source;
     const content = await source.open(signal);
-    const { digest, sizeBytes } = await writeAndDigest(content, draft, source, signal);
+    const { digest: actual, sizeBytes } = await writeAndDigest(content, draft, source, signal);
+    const digest = deps.holdsPlaceholders ? (wantedDigest ?? actual) : actual;
     if (wantedDigest !== undefined && digest !== wantedDigest) {
       throw new HostError(
         'NotSupported',

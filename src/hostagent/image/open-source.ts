@@ -36,6 +36,8 @@ export interface SourceDeps {
   ) => Promise<ImageSource>;
   /** Absent where instances are simulated. */
   readonly registries?: Registries | undefined;
+  /** If present, replaces every download. */
+  readonly openPlaceholder?: ((image: Image) => ImageSource) | undefined;
   /** This host's architecture. */
   readonly architecture: string;
 }
@@ -57,9 +59,16 @@ export function createSourceOpener(deps: SourceDeps): OpenSource {
       );
       return { description: `import/${namespace}/${file}`, open: () => Promise.resolve(content) };
     }
-    if (url !== undefined) return { description: url, ...openFiles(deps.web, [{ url, maxBytes }], report) };
+    if (url !== undefined)
+      return (
+        deps.openPlaceholder?.(image) ?? {
+          description: url,
+          ...openFiles(deps.web, [{ url, maxBytes }], report),
+        }
+      );
     if (snapshot !== undefined) return deps.publish(namespace, snapshot, image.spec.source.compression);
     const server = requireRemote(deps.web.listRemotes(), remote);
+    if (deps.openPlaceholder !== undefined) return deps.openPlaceholder(image);
     if (server.spec.protocol === 'oci')
       return openRegistrySource(deps, { image, server, digest }, report, signal);
     // Prefer the architecture in the Image's status to this host's, so that it does not depend on which member updates it.

@@ -124,7 +124,7 @@ export function createLoops(
     strays,
     strayVolumes: ofVolumes.strays,
     readFacts: async (signal) => ({
-      ...(await readHostFacts(host.commands, signal)),
+      ...(await (host.readFacts?.(signal) ?? readHostFacts(host.commands, signal))),
       virtualMachines: await host.findAccelerator?.(),
       // A simulated host has no tunnels, so it lacks nothing.
       hasWireGuard: ((await host.wireGuard?.isInstalled(signal)) ?? true) || undefined,

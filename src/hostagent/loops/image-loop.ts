@@ -49,6 +49,7 @@ export function createImageLoop(
         return publishSnapshot({ ...informers, ...ofInstances, disks }, namespace, snapshot);
       },
       takeUpload: uploads.take,
+      openPlaceholder: host.openPlaceholder,
       architecture: machine(),
       registries: host.findInRegistry && {
         find: host.findInRegistry,

@@ -1,11 +1,13 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { FeatureLevels } from '../../api/cluster/feature-level.ts';
+import { simulatedCondition } from '../../api/cluster/simulated.ts';
 import type { Member } from '../../api/generated/member.ts';
 import { findCondition, type ConditionText } from '../../api/conditions.ts';
 import { members as resource } from '../../api/generated/resources.ts';
 import { straysCondition } from '../../api/healing/strays.ts';
 import { checkHostSettings, type HostSettings } from '../../base/host-checks/check-host-settings.ts';
 import { hostCheckTypes } from '../../base/host-checks/host-check.ts';
+import { isIsolated } from '../../base/isolation.ts';
 import type { Informer, InformerChange } from '../../runtime/informer.ts';
 import { commitDraft, say, type AgentTools, type Reconcile } from '../agent-tools.ts';
 import type { StrayVolumes } from '../volume/stray-volumes.ts';
@@ -30,6 +32,11 @@ export interface MemberAgentDeps extends AgentTools {
 
 const resyncMs = 60_000;
 const boundCondition = 'InstancesBounded';
+const simulated: ConditionText = {
+  status: 'True',
+  reason: 'Simulated',
+  message: 'instances, disks and networks are simulated, and no server that an object names is contacted',
+};
 
 /** Reports this host's facts in the status of its own Member. */
 export function createMemberAgent(deps: MemberAgentDeps): Reconcile {
@@ -47,6 +54,7 @@ export function createMemberAgent(deps: MemberAgentDeps): Reconcile {
     };
     const bound = describeBound(await deps.limitInstances());
     say(draft, draft.status, boundCondition, bound, deps.clock.now());
+    if (isIsolated()) say(draft, draft.status, simulatedCondition, simulated, deps.clock.now());
     const settings = await deps.readSettings?.(signal);
     signal.throwIfAborted(); // an aborted modprobe looks like a missing module
     if (settings !== undefined) reportHostChecks(draft, settings, deps.clock.now());

@@ -1,5 +1,6 @@
 import { once } from 'node:events';
 import { createServer, type Server } from 'node:http';
+import { refuseIfIsolated } from '../../base/isolation.ts';
 
 /** Serves only HTTP-01 challenges, on one port of every host address. */
 export interface ChallengeListener {
@@ -23,6 +24,7 @@ export function createChallengeListener(readThumbprint: () => string | undefined
       open?.server.close().closeAllConnections();
       open = undefined;
       if (port === undefined) return;
+      refuseIfIsolated(`listen on port ${port}`);
       const limits = {
         requestTimeout: requestMs,
         headersTimeout: requestMs,

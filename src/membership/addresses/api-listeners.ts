@@ -2,6 +2,7 @@ import { once } from 'node:events';
 import { createServer, type Server } from 'node:net';
 import type { ApiServer } from '../../apiserver/api-server.ts';
 import { describeError } from '../../base/describe-error.ts';
+import { refuseIfIsolated } from '../../base/isolation.ts';
 import type { Logger } from '../../base/logger.ts';
 import { ignoreAcceptErrors } from '../../consensus/link/member-listener.ts';
 import { formatListenAddress, type ListenAddress } from './plan-listeners.ts';
@@ -56,6 +57,7 @@ async function openListener(
   { host, port }: ListenAddress,
   apiServer: Pick<ApiServer, 'handleConnection'>,
 ): Promise<Server> {
+  refuseIfIsolated('listen on further addresses');
   const server = createServer({ noDelay: true, keepAlive: true }, (socket) => {
     const { remoteAddress = '', remotePort = 0 } = socket;
     apiServer.handleConnection(socket, { address: remoteAddress, port: remotePort });

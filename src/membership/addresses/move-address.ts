@@ -1,4 +1,5 @@
 import { members } from '../../api/generated/resources.ts';
+import { isIsolated } from '../../base/isolation.ts';
 import type { NextHandler } from '../../consensus/consensus.ts';
 import { pause } from '../../runtime/backoff.ts';
 import { isWildcard, parseAddress, requireAddress } from '../client/address.ts';
@@ -27,6 +28,7 @@ export async function moveAddress(
   signal: AbortSignal,
 ): Promise<string | undefined> {
   const { context, consensus, clusterApi } = deps;
+  if (isIsolated()) return 'a simulated member keeps its loopback address';
   const problem = findAddressProblem(deps, to) ?? (await findUnknownName(at.resolveNames, to));
   if (problem !== undefined) return problem;
   const listen = chooseNextListen({ ...at.config, address: to }, at.listen);

@@ -1,6 +1,7 @@
 import { lookup } from 'node:dns/promises';
 import { isIP } from 'node:net';
 import type { Clock } from '../../base/clock.ts';
+import { refuseIfIsolated } from '../../base/isolation.ts';
 import { parseAddress } from '../client/address.ts';
 
 /** Resolves the DNS names among `host:port` addresses. A name that does not resolve maps to an empty list. */
@@ -36,6 +37,7 @@ export async function findUnknownName(
 
 async function ask(host: string): Promise<readonly string[]> {
   try {
+    refuseIfIsolated(`resolve ${host}`);
     return (await lookup(host, { all: true })).map(({ address }) => address);
   } catch {
     return []; // The caller reports the name as unresolvable.

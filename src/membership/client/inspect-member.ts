@@ -5,6 +5,7 @@ import { memberServerName } from '../../api/names.ts';
 import type { Clock } from '../../base/clock.ts';
 import { createDeadline } from '../../base/deadline.ts';
 import { describeError } from '../../base/describe-error.ts';
+import { refuseIfIsolated } from '../../base/isolation.ts';
 import { OperatorError } from '../../base/operator-error.ts';
 import { orAborted } from '../../base/or-aborted.ts';
 import { fingerprintOf } from '../pki/keys.ts';
@@ -47,6 +48,7 @@ async function fetchChain(
   address: string,
   { clock, signal, timeoutMs = handshakeMs }: Attempt,
 ): Promise<readonly X509Certificate[]> {
+  refuseIfIsolated(`contact ${address}`);
   const { host, port } = requireAddress(address);
   using deadline = createDeadline(clock, timeoutMs, `connecting to ${address}`, signal);
   const socket = connect({

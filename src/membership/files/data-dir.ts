@@ -59,12 +59,13 @@ export function listMemberFiles(dataDir: DataDir): readonly string[] {
   return [config, clusterCert, clusterKey, memberCert, memberKey, controllerCert, exchange, lxdCert];
 }
 
+export const maxDataDirBytes = socketPathBytes - 2 - longestSocketName.length;
+
 /** Creates a new member's data directory, with mode 0700. Rejects a path that is too long for the sockets in it. */
 export async function createDataDir({ root }: DataDir): Promise<void> {
-  const spare = socketPathBytes - 2 - longestSocketName.length;
-  if (Buffer.byteLength(root) > spare) {
+  if (Buffer.byteLength(root) > maxDataDirBytes) {
     throw new OperatorError(
-      `the path of the data directory is limited to ${spare} bytes, and ${root} is longer`,
+      `the path of the data directory is limited to ${maxDataDirBytes} bytes, and ${root} is longer`,
     );
   }
   try {

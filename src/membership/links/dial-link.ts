@@ -9,6 +9,7 @@ import { memberServerName } from '../../api/names.ts';
 import type { Clock } from '../../base/clock.ts';
 import { createDeadline } from '../../base/deadline.ts';
 import { describeError } from '../../base/describe-error.ts';
+import { refuseIfIsolated } from '../../base/isolation.ts';
 import { readPeerCertificate } from '../../base/net/read-peer-certificate.ts';
 import { resolveName } from '../../base/net/resolve-name.ts';
 import { requireAddress } from '../client/address.ts';
@@ -58,6 +59,7 @@ export async function dialMember(
   clock: Clock,
   signal: AbortSignal,
 ): Promise<TLSSocket> {
+  refuseIfIsolated(`contact ${address}`);
   using deadline = createDeadline(clock, connectMs, 'connecting', signal);
   const socket = connect({
     ...requireAddress(address),

@@ -1,4 +1,5 @@
 import { findLevelProblem } from '../../api/cluster/feature-level.ts';
+import { isSimulated } from '../../api/cluster/simulated.ts';
 import { findCondition, isTrue, type ConditionText } from '../../api/conditions.ts';
 import { formatTimestamp } from '../../api/formats/timestamp.ts';
 import type { Member, MemberStatus } from '../../api/generated/member.ts';
@@ -29,7 +30,8 @@ export const online: Step<Draft<Member>, OnlineDeps> = {
     const silence = silenceOf(draft.metadata.name);
     const reachable = evaluate(draft, silence, offlineThresholdMs());
     const lastHeard = formatTimestamp(nowMs() - silence.ms);
-    const message = reachable ? 'Fully operational' : offlineMessage(silence, draft, lastHeard);
+    const onlineMessage = isSimulated(draft) ? 'Runs simulated instances' : 'Fully operational';
+    const message = reachable ? onlineMessage : offlineMessage(silence, draft, lastHeard);
     const maintenance = describeMaintenance(draft, reachable);
     if (maintenance !== undefined) {
       enter(draft, maintenance.state, maintenance.message, formatTimestamp(nowMs()));
@@ -44,6 +46,8 @@ export const online: Step<Draft<Member>, OnlineDeps> = {
         problem ?? message,
         formatTimestamp(nowMs()),
       );
+      // A member is usually online before its agent has reported that it is simulated.
+      if (draft.status.state === 'Online' && isSimulated(draft)) draft.status.message = message;
     }
     return outcome(reachable, message);
   },

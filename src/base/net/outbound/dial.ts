@@ -5,6 +5,7 @@ import { readFile, stat } from 'node:fs/promises';
 import { isIP, type Socket } from 'node:net';
 import { connect as connectTls, createSecureContext, getCACertificates, type SecureContext } from 'node:tls';
 import type { Client } from 'undici';
+import { refuseIfIsolated } from '../../isolation.ts';
 import { orAborted } from '../../or-aborted.ts';
 import { hostOf, portOf, type HttpProxy } from './choose-proxy.ts';
 import { connectTcp } from './connect-tcp.ts';
@@ -22,6 +23,7 @@ const cached: { version?: number; context?: SecureContext } = {};
 
 /** Returns a byte stream to the host and port of `url`, without TLS: direct, or a CONNECT tunnel. */
 export async function dial(url: URL, { proxy, addresses }: Route, signal: AbortSignal): Promise<Socket> {
+  refuseIfIsolated(`contact ${url.host}`);
   if (proxy === undefined) {
     const found = addresses ?? (await orAborted(lookup(hostOf(url), { all: true }), signal));
     return connectTcp(found, portOf(url), signal);

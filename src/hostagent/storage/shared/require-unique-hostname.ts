@@ -2,6 +2,7 @@ import { hostname } from 'node:os';
 import type { Member } from '../../../api/generated/member.ts';
 import { members } from '../../../api/generated/resources.ts';
 import type { StoragePool } from '../../../api/generated/storage-pool.ts';
+import { isIsolated } from '../../../base/isolation.ts';
 import type { AgentTools } from '../../agent-tools.ts';
 import { HostError } from '../../exec/host-error.ts';
 
@@ -25,7 +26,8 @@ export async function requireUniqueHostname(
   isKnown: boolean,
   signal: AbortSignal,
 ): Promise<void> {
-  if (pool.spec.driver !== 'nfs') return;
+  // Simulated members share one host name, and mount nothing.
+  if (pool.spec.driver !== 'nfs' || isIsolated()) return;
   const { items } = await clusterApi.list(members, {}, signal);
   const obstacle = findHostnameObstacle({ name: memberName, hostname: hostname(), isKnown }, pool, items);
   if (obstacle !== undefined) throw new HostError('Unavailable', `mounting the NFS export: ${obstacle}`);

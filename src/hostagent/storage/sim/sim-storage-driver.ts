@@ -3,6 +3,7 @@ import { join, dirname, relative } from 'node:path';
 import { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { gzipSync, gunzipSync } from 'node:zlib';
+import { isSharedDriver } from '../../../api/storage/is-shared-driver.ts';
 import type { Clock } from '../../../base/clock.ts';
 import { packTexts, parseTar } from '../../../base/tar/plain-files.ts';
 import { HostError } from '../../exec/host-error.ts';
@@ -29,15 +30,17 @@ const stallFile = '.stalled';
  */
 const copyMs = 30;
 
+export type SimStorageDriver = Required<Pick<StorageDriver, 'pack'>> & StorageDriver;
+
 /** The content of a simulated volume or snapshot: a few small text files, by their paths. */
 type SimFiles = ReadonlyMap<string, string>;
 
 /**
- * Simulated pools, with the layout of a `dir` pool. Each change is synchronous, and therefore atomic. A `ceph` pool is shared by
+ * Simulated pools, with the layout of a `dir` pool. Each change is synchronous, and therefore atomic. A shared pool is seen by
  * the members whose data directories are siblings.
  */
-export function createSimStorageDriver(name: StorageDriver['name'], clock: Clock): StorageDriver {
-  const isShared = name === 'ceph';
+export function createSimStorageDriver(name: StorageDriver['name'], clock: Clock): SimStorageDriver {
+  const isShared = isSharedDriver(name);
   return {
     name,
     defaultSource: (directory, pool) => join(directory, isShared ? '../../shared' : '.', pool),
