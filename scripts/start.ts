@@ -1,15 +1,19 @@
 import path from 'node:path';
-import { parseArgs } from 'node:util';
 
 import { describeError } from '../src/base/describe-error.ts';
+import { UsageError } from '../src/base/usage-error.ts';
+import { findMissingPrivileges } from '../src/cli/doctor/probe-privileges.ts';
 import { createClusterApi } from '../src/runtime/create-cluster-api.ts';
 import { readKubeconfig } from '../src/membership/client/read-kubeconfig.ts';
+import { chooseMode, type DemoMode } from './demo/choose-mode.ts';
 import {
   createDemoLab,
   linkLxdDirectory,
   linkManifests,
   provideImage,
   provideLxcfs,
+  findDemoMode,
+  prepareSimulation,
 } from './demo/demo-lab.ts';
 import { readDemoObjects } from './demo/demo-objects.ts';
 import type { DemoTargets } from './demo/demo-state.ts';
@@ -19,28 +23,34 @@ import { formatSummary } from './demo/summary.ts';
 import { waitUntilPrepared, waitUntilReady } from './demo/wait-until-ready.ts';
 import type { Lab } from './lab/lab.ts';
 import { maxDemoMembers } from './lab/spec.ts';
+import { readFlags } from './read-flags.ts';
 import { root } from './root.ts';
 
 const votersFromThreeMembersOn = 3;
-const usage = `Usage: npm start -- [--members N] [--detach]
-  --members N   how many members, 1 to ${maxDemoMembers} (default: 3, or the size of the existing cluster)
-  --detach      leave the cluster running; stop it with: npm run stop`;
 
-function readOptions(): { readonly members: number | undefined; readonly detach: boolean } {
-  const { values } = parseArgs({
-    options: { members: { type: 'string' }, detach: { type: 'boolean' }, help: { type: 'boolean' } },
+interface Options {
+  readonly members: number | undefined;
+  readonly detach: boolean;
+  readonly mode: DemoMode | undefined;
+}
+
+/** `scripts/start` has the help text. */
+function readOptions(): Options {
+  const values = readFlags({
+    members: { type: 'string' },
+    detach: { type: 'boolean' },
+    simulate: { type: 'boolean' },
+    real: { type: 'boolean' },
   });
-  if (values.help === true) throw new UsageError(usage);
   const members = values.members === undefined ? undefined : Number(values.members);
   if (members !== undefined && !(Number.isInteger(members) && members >= 1 && members <= maxDemoMembers)) {
     throw new UsageError(
       `--members must be a number from 1 to ${maxDemoMembers}, not "${String(values.members)}"`,
     );
   }
-  return { members, detach: values.detach ?? false };
+  const mode = values.simulate === true ? 'simulated' : values.real === true ? 'real' : undefined;
+  return { members, mode, detach: values.detach ?? false };
 }
-
-class UsageError extends Error {}
 
 function say(line: string): void {
   console.log(line);
@@ -64,18 +74,30 @@ function onInterrupt(): AbortSignal {
   return controller.signal;
 }
 
+async function prepareMode(requested: DemoMode | undefined): Promise<DemoMode> {
+  const existing = findDemoMode();
+  const missingPrivileges = await findMissingPrivileges();
+  const mode = chooseMode({ requested, existing, missingPrivileges });
+  if (requested === undefined && missingPrivileges.length > 0)
+    say(`Real containers cannot run: this process lacks ${missingPrivileges.join('; ')}.`);
+  if (existing === undefined && mode === 'simulated') await prepareSimulation();
+  return mode;
+}
+
 async function main(): Promise<void> {
-  if (process.getuid?.() !== 0)
-    throw new UsageError('network namespaces and containers need root: sudo npm start');
   const options = readOptions();
+  const mode = await prepareMode(options.mode);
   const lab = createDemoLab();
   const count = await chooseMemberCount(lab, options.members);
   const interrupted = onInterrupt();
 
-  say(`Starting ${count} member${count === 1 ? '' : 's'}, each in its own network namespace`);
-  await provideLxcfs(lab).catch((error: unknown) => {
-    say(`  containers will show the host's memory, CPUs and uptime: ${describeError(error)}`);
-  });
+  const where =
+    mode === 'real' ? 'each in its own network namespace' : 'on loopback, with simulated instances';
+  say(`Starting ${count} member${count === 1 ? '' : 's'}, ${where}`);
+  if (mode === 'real')
+    await provideLxcfs(lab).catch((error: unknown) => {
+      say(`  containers will show the host's memory, CPUs and uptime: ${describeError(error)}`);
+    });
   await lab.up(count, {
     report: (line) => say(`  ${line}`),
     prepare: (member) => provideImage(member.dataDirectory),

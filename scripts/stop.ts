@@ -1,7 +1,9 @@
 import { rm } from 'node:fs/promises';
 
 import { describeError } from '../src/base/describe-error.ts';
-import { createDemoLab, demoDirectory } from './demo/demo-lab.ts';
+import { findMissingPrivileges } from '../src/cli/doctor/probe-privileges.ts';
+import { chooseMode } from './demo/choose-mode.ts';
+import { createDemoLab, demoDirectory, findDemoMode } from './demo/demo-lab.ts';
 import { kubeconfigPath } from './demo/kubeconfig.ts';
 import type { Lab } from './lab/lab.ts';
 import { stopMember } from './lab/member-process.ts';
@@ -9,6 +11,15 @@ import { readFlags } from './read-flags.ts';
 
 async function main(): Promise<void> {
   const values = readFlags({ purge: { type: 'boolean' }, member: { type: 'string' } });
+  const existing = findDemoMode();
+  if (existing === undefined) {
+    if (values.member !== undefined) throw new Error('this checkout has no cluster; "npm start" creates one');
+    if (values.purge === true) await rm(demoDirectory, { recursive: true, force: true });
+    console.log('This checkout has no cluster.');
+    return;
+  }
+  // Throws if this process could not stop the members.
+  chooseMode({ requested: undefined, existing, missingPrivileges: await findMissingPrivileges() });
   const lab = createDemoLab();
   if (values.member !== undefined) {
     if (values.purge === true)

@@ -1,12 +1,24 @@
 import { createHash } from 'node:crypto';
-import { existsSync, mkdirSync, realpathSync, statSync, symlinkSync } from 'node:fs';
-import { cp, mkdir, rm, symlink } from 'node:fs/promises';
+import {
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  realpathSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+} from 'node:fs';
+import { cp, mkdir, rm, symlink, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 
+import { maxDataDirBytes } from '../../src/membership/files/data-dir.ts';
 import { buildBusyboxImage } from '../build-image.ts';
+import { findFreePort } from '../lab/find-free-port.ts';
 import { createLab, type Lab } from '../lab/lab.ts';
 import { startLxcfs } from '../lab/lxcfs.ts';
 import { root } from '../root.ts';
+import type { DemoMode } from './choose-mode.ts';
 
 /** Where `npm start` keeps everything; removed by `npm run stop -- --purge`. */
 export const demoDirectory = path.join(root, '.muster');
@@ -17,30 +29,57 @@ export const lxdDirectory = path.join(demoDirectory, 'lxd');
 
 const manifestsLink = path.join(demoDirectory, 'manifests');
 
+const membersDirectory = path.join(demoDirectory, 'members');
+/** Exists only for a simulated cluster, and holds its port. */
+const simulationFile = path.join(demoDirectory, 'simulated');
+
+/** Returns undefined if this checkout has no cluster. */
+export function findDemoMode(): DemoMode | undefined {
+  if (existsSync(simulationFile)) return 'simulated';
+  return existsSync(membersDirectory) ? 'real' : undefined;
+}
+
+/** Makes the cluster that `createDemoLab` creates next a simulated one. */
+export async function prepareSimulation(): Promise<void> {
+  await mkdir(demoDirectory, { recursive: true, mode: 0o755 });
+  await writeFile(simulationFile, String(await findFreePort()));
+}
+
 /** The lab of `npm start`. The first member keeps `manifests/demo/` applied. */
 export function createDemoLab(): Lab {
+  const isSimulated = findDemoMode() === 'simulated';
   return createLab({
     name: 'demo',
-    directory: prepareMembersDirectory(),
+    directory: prepareMembersDirectory(isSimulated),
     subnet: 1,
-    runArguments: (member) => (member.name === 'n1' ? ['--manifests', manifestsLink] : []),
+    loopbackPort: isSimulated ? Number(readFileSync(simulationFile, 'utf8')) : undefined,
+    runArguments: (member) => [
+      ...(isSimulated ? ['--drivers', 'isolated'] : []),
+      ...(member.name === 'n1' ? ['--manifests', manifestsLink] : []),
+    ],
   });
 }
 
 /**
- * Below `.muster/`, unless the checkout lies where other users may not pass, such as /root: containers run
- * as one. Then the data goes to /var/lib, and `.muster/members` points there.
+ * Uses `.muster/members`, unless that path is too long for sockets, or lies where the users of containers may not pass, such
+ * as /root. Then the data goes elsewhere, and `.muster/members` points there.
  */
-function prepareMembersDirectory(): string {
-  const wanted = path.join(demoDirectory, 'members');
-  if (existsSync(wanted)) return realpathSync(wanted);
+function prepareMembersDirectory(isSimulated: boolean): string {
+  if (existsSync(membersDirectory)) return realpathSync(membersDirectory);
   mkdirSync(demoDirectory, { recursive: true, mode: 0o755 });
-  const hash = createHash('sha256').update(root).digest('hex').slice(0, 8);
-  const elsewhere = path.join('/var/lib', `muster-demo-${hash}`);
-  const directory = isPassable(root) ? wanted : elsewhere;
+  // A link is left over if the system has cleaned up its target.
+  rmSync(membersDirectory, { force: true });
+  const isShort = Buffer.byteLength(path.join(membersDirectory, 'n1')) <= maxDataDirBytes;
+  const directory =
+    isShort && (isSimulated || isPassable(root)) ? membersDirectory : chooseOutsideDirectory(isSimulated);
   mkdirSync(directory, { recursive: true, mode: 0o711 });
-  if (directory !== wanted) symlinkSync(directory, wanted);
+  if (directory !== membersDirectory) symlinkSync(directory, membersDirectory);
   return directory;
+}
+
+function chooseOutsideDirectory(isSimulated: boolean): string {
+  if (isSimulated) return mkdtempSync('/var/tmp/muster-demo-');
+  return `/var/lib/muster-demo-${createHash('sha256').update(root).digest('hex').slice(0, 8)}`;
 }
 
 function isPassable(directory: string): boolean {

@@ -1,5 +1,6 @@
 import { existsSync } from 'node:fs';
 
+import { isSimulated } from '../../src/api/cluster/simulated.ts';
 import { findCondition, isTrue } from '../../src/api/conditions.ts';
 import type { Image } from '../../src/api/generated/image.ts';
 import type { Instance } from '../../src/api/generated/instance.ts';
@@ -85,7 +86,7 @@ export async function findUnprepared(
 export function findUnready(state: DemoState, { objects, replicas }: DemoTargets): readonly Obstacle[] {
   return [
     ...findObstacles('image', objects.images, state.images, (image) => replicasOf(image) >= replicas),
-    ...findObstacles('instance', objects.instances, state.instances, isServing),
+    ...findObstacles('instance', objects.instances, state.instances, (one) => isServing(one, state)),
   ];
 }
 
@@ -116,7 +117,9 @@ export function describeProgress(state: DemoState, wanted: DemoTargets): string[
   const replicated = state.images
     .filter(({ metadata }) => isOfDemo(metadata) && objects.images.includes(metadata.name))
     .map((image) => `${image.metadata.name} on ${replicasOf(image)} of ${replicas}`);
-  const waiting = findObstacles('instance', objects.instances, state.instances, isServing);
+  const waiting = findObstacles('instance', objects.instances, state.instances, (one) =>
+    isServing(one, state),
+  );
   const total = objects.instances.length;
   return [
     `members online: ${countOnline(state)} of ${wanted.members}`,
@@ -136,8 +139,9 @@ export function isComplete(state: DemoState, wanted: DemoTargets): boolean {
 }
 
 /** After a resume the status still says what was before; the lab's members share our processes, so look. */
-function isServing({ status }: Instance): boolean {
-  const isAlive = status?.pid !== undefined && existsSync(`/proc/${status.pid}`);
+function isServing({ status }: Instance, state: DemoState): boolean {
+  const isAlive =
+    state.members.some(isSimulated) || (status?.pid !== undefined && existsSync(`/proc/${status.pid}`));
   return isTrue(status, 'Ready') && (status?.state === 'Stopped' || isAlive);
 }
 

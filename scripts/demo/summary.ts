@@ -1,11 +1,18 @@
 import { existsSync } from 'node:fs';
 import path from 'node:path';
 
+import { isSimulated } from '../../src/api/cluster/simulated.ts';
 import { formatTable } from '../../src/base/format-table.ts';
 import { root } from '../root.ts';
 import { lxdDirectory } from './demo-lab.ts';
 import type { DemoState } from './demo-state.ts';
 import { kubeconfigPath } from './kubeconfig.ts';
+
+const simulationNote = [
+  'This cluster is simulated. The store, API, controllers and web page are real, but the instances run no programs.',
+  'See docs/how-to/try-manifests.md.',
+  '',
+];
 
 export function formatSummary(state: DemoState): string {
   const members = state.members.map(({ metadata, spec, status }) => [
@@ -25,6 +32,7 @@ export function formatSummary(state: DemoState): string {
     '',
     formatTable(['INSTANCE', 'STATE', 'MEMBER', 'ADDRESS'], instances),
     '',
+    ...(state.members.some(isSimulated) ? simulationNote : []),
     `export KUBECONFIG=${path.resolve(kubeconfigPath)}`,
     `export LXD_DIR=${lxdDirectory}   # for lxc; INCUS_DIR for incus`,
     '',

@@ -50,11 +50,14 @@ export interface LabOptions extends Omit<LabSpec, 'checkout'> {
 }
 
 export function createLab(options: LabOptions): Lab {
+  const { loopbackPort } = options;
+  const hasNetworks = loopbackPort === undefined;
   const spec: LabSpec = {
-    checkout: claimCheckoutNumber(),
+    checkout: hasNetworks ? claimCheckoutNumber() : 0,
     name: options.name,
     directory: path.resolve(options.directory),
     subnet: options.subnet,
+    loopbackPort,
   };
   const lxcfsDirectory = path.join(spec.directory, 'lxcfs');
   const member = (index: number) => describeMember(spec, index);
@@ -74,6 +77,7 @@ export function createLab(options: LabOptions): Lab {
   async function down(): Promise<void> {
     const members = await listMembers();
     await Promise.all(members.map(stopMember));
+    if (!hasNetworks) return;
     await Promise.all(members.map(stopInstances));
     await stopLxcfs(lxcfsDirectory);
     await removeHostLeftovers(spec, members);
@@ -89,7 +93,7 @@ export function createLab(options: LabOptions): Lab {
     down,
 
     async add(joiner, through) {
-      await ensureMemberNetwork(spec, joiner);
+      if (hasNetworks) await ensureMemberNetwork(spec, joiner);
       await join(run, through, joiner);
       await start(joiner);
     },
@@ -97,9 +101,11 @@ export function createLab(options: LabOptions): Lab {
     async up(count, upOptions = {}) {
       const report = upOptions.report ?? (() => undefined);
       await mkdir(spec.directory, { recursive: true, mode: 0o755 });
-      await ensureHub(spec);
       const members = Array.from({ length: count }, (_, index) => member(index + 1));
-      for (const one of members) await ensureMemberNetwork(spec, one);
+      if (hasNetworks) {
+        await ensureHub(spec);
+        for (const one of members) await ensureMemberNetwork(spec, one);
+      }
 
       // A member that was removed joins the cluster of the others: only where there is none is one formed.
       const first = members.find(isInitialized) ?? member(1);
@@ -128,7 +134,7 @@ export function createLab(options: LabOptions): Lab {
 
     async purge() {
       await down();
-      await removeNetworks(spec, { keepGuard: false });
+      if (hasNetworks) await removeNetworks(spec, { keepGuard: false });
       // Node gives up on paths as long as an instance can make them.
       await runCommand('rm', ['-rf', '--', spec.directory], { timeoutMs: 600_000 });
     },

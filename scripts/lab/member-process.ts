@@ -13,6 +13,7 @@ const stopGraceMs = 15_000;
 
 /** The command as it runs on that member's host: same files and processes, the member's own network. */
 export function onHostOf(member: LabMember, command: readonly string[]): readonly [string, ...string[]] {
+  if (member.isOnLoopback === true) return ['env', '--', ...command];
   // Not `ip netns exec`: that hides the cgroup mounts below /sys, which containers need.
   return ['nsenter', `--net=/run/netns/${member.namespace}`, '--', ...command];
 }
@@ -38,13 +39,13 @@ export function isInitialized(member: LabMember): boolean {
   return existsSync(path.join(member.dataDirectory, 'config.json'));
 }
 
-/** How `musterd run` is started where a test changes more than its flags. It runs from `src` then, unless a program is named. */
+/** How `musterd run` is started where a test changes more than its flags. */
 export interface MemberRuntime {
   /** Such as the musterd of another release; that also founds and joins. */
   readonly program?: readonly string[];
   /** Runs the rest of its command line in place of itself, such as in another Debian. */
   readonly launcher?: readonly string[];
-  /** Before the entry point, such as a module to load first. */
+  /** Before the entry point, such as a module to load first. With these, musterd runs from `src`. */
   readonly nodeArguments?: readonly string[];
   readonly environment?: Readonly<Record<string, string>>;
 }
@@ -79,7 +80,8 @@ async function launch(member: LabMember, args: readonly string[], runtime?: Memb
   await mkdir(path.dirname(member.logFile), { recursive: true });
   const log = openSync(member.logFile, 'a');
   const program =
-    runtime === undefined ? musterdProgram() : (runtime.program ?? musterdFromSource(runtime.nodeArguments));
+    runtime?.program ??
+    (runtime?.nodeArguments === undefined ? musterdProgram() : musterdFromSource(runtime.nodeArguments));
   const [command, ...rest] = onHostOf(member, [...(runtime?.launcher ?? []), ...program, ...args]);
   // A session of its own: Ctrl-C in the terminal is ours to handle, not the members'.
   const env = { ...process.env, ...runtime?.environment };

@@ -10,6 +10,8 @@ export interface LabSpec {
   readonly directory: string;
   /** Third octet of the lab's own subnet, which is 10.77.x.0/24 in the first checkout of a machine. */
   readonly subnet: number;
+  /** Runs member N at this port of 127.0.0.N instead. That needs no privileges, and suits only simulated drivers. */
+  readonly loopbackPort?: number | undefined;
 }
 
 export interface LabMember {
@@ -18,6 +20,8 @@ export interface LabMember {
   readonly logFile: string;
   readonly pidFile: string;
   readonly namespace: string;
+  /** The member runs in this machine's own network, and `namespace` does not exist. */
+  readonly isOnLoopback?: boolean;
   readonly ipAddress: string;
   /** `host:port` of the member's one port. */
   readonly address: string;
@@ -32,15 +36,17 @@ export const maxDemoMembers = 9;
 
 export function describeMember(spec: LabSpec, index: number): LabMember {
   const name = `n${index}`;
-  const ipAddress = `${describeNetwork(spec)}.${firstHostNumber + index}`;
+  const isOnLoopback = spec.loopbackPort !== undefined;
+  const ipAddress = isOnLoopback ? `127.0.0.${index}` : `${describeNetwork(spec)}.${firstHostNumber + index}`;
   return {
     name,
     dataDirectory: path.join(spec.directory, name),
     logFile: path.join(spec.directory, `${name}.log`),
     pidFile: path.join(spec.directory, `${name}.pid`),
     namespace: `${describeNamespacePrefix(spec)}${name}`,
+    isOnLoopback,
     ipAddress,
-    address: `${ipAddress}:${memberPort}`,
+    address: `${ipAddress}:${spec.loopbackPort ?? memberPort}`,
   };
 }
 

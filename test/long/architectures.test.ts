@@ -36,6 +36,7 @@ describe('long: a member of another architecture', function () {
     runtime: ({ name }) =>
       name === 'n2'
         ? {
+            nodeArguments: [],
             launcher: [
               'sh',
               '-c',

@@ -58,7 +58,7 @@ describe('scripts/setup behind a registry with a private CA', function () {
       'node_modules/.bin',
     ])
       await mkdir(path.join(checkout, one), { recursive: true });
-    for (const one of ['scripts/setup', 'scripts/npm'])
+    for (const one of ['scripts/setup', 'scripts/npm', 'packaging/probe-privileges'])
       await cp(path.join(root, one), path.join(checkout, one));
     const sources = ['compile-helpers', 'build.ts', 'bundle-options.ts', 'build-web.ts'];
     const done = ['node_modules/.muster-lock', 'build/bin/musterd', 'build/web/index.html'];
