@@ -16,7 +16,7 @@ const emptyDirectories = ['dev', 'proc', 'sys', 'run', 'tmp', 'root', 'var/log',
  */
 export async function buildBusyboxImage(target: string, creationDate = 0): Promise<void> {
   const work = await mkdtemp(path.join(tmpdir(), 'muster-image-'));
-  const unfinished = `${target}.${process.pid}`; // tests beside each other may all find that it is missing
+  const unfinished = `${target}.${path.basename(work)}`; // tests beside each other may all find that it is missing
   try {
     await fillRootfs(path.join(work, 'rootfs'));
     await writeFile(path.join(work, 'metadata.yaml'), await describeImage(creationDate));

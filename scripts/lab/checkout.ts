@@ -1,7 +1,8 @@
 import { execFileSync } from 'node:child_process';
 import { mkdirSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import path from 'node:path';
+
+import { findDiskDirectory } from './find-disk-directory.ts';
 
 const root = path.join(import.meta.dirname, '..', '..');
 // Not below /run: a cluster that was stopped keeps its addresses, so its checkout keeps its number.
@@ -39,5 +40,5 @@ export function claimCheckoutNumber(): number {
 
 /** A directory for test hosts: the same one at each run, so that a run finds what a killed one left. */
 export function describeTestDirectory(name: string): string {
-  return path.join(tmpdir(), `muster${claimCheckoutNumber()}-${name}`);
+  return path.join(findDiskDirectory(), `muster${claimCheckoutNumber()}-${name}`);
 }

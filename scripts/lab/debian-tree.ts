@@ -47,6 +47,7 @@ async function ensureTree(tree: string, suite: string, packages: readonly string
   await mkdir(unfinished, { recursive: true });
   await installDebian(suite, unfinished, ['ca-certificates']);
   await copyNetworkSettings(unfinished);
+  await writeFile(path.join(unfinished, 'etc/dpkg/dpkg.cfg.d/unsafe-io'), 'force-unsafe-io\n');
   // No package starts its service.
   await writeFile(path.join(unfinished, 'usr/sbin/policy-rc.d'), '#!/bin/sh\nexit 101\n', { mode: 0o755 });
   const get = `DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends ${packages.join(' ')}`;

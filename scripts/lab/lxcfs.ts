@@ -27,14 +27,23 @@ export async function startLxcfs(mountPoint: string): Promise<void> {
   child.unref();
   const identity = await identifyProcess(child.pid ?? 0);
   if (identity !== undefined) await writeFile(`${mountPoint}.json`, JSON.stringify(identity));
+  const readLastLine = async (): Promise<string> =>
+    (await readFile(`${mountPoint}.log`, 'utf8')).trim().split('\n').at(-1) ?? '';
   const end = Date.now() + startTimeoutMs;
   while (identity !== undefined && Date.now() < end && (await isAlive(identity))) {
     if (await isServing(mountPoint)) return;
+    if (isRefusing(await readLastLine())) break;
     await delay(50);
   }
+  // Read before the stop, which logs lines of its own.
+  const line = await readLastLine();
   await stopLxcfs(mountPoint);
-  const cause = (await readFile(`${mountPoint}.log`, 'utf8')).trim().split('\n').at(-1);
-  throw new Error(`lxcfs did not start: ${cause ?? ''}`);
+  const cause = isRefusing(line) ? 'it serves no files where it may not inspect PID 1' : line;
+  throw new Error(`lxcfs did not start: ${cause}`);
+}
+
+function isRefusing(logLine: string): boolean {
+  return logLine.includes('restricted personality access');
 }
 
 function isServing(mountPoint: string): Promise<boolean> {

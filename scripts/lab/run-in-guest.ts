@@ -96,8 +96,9 @@ async function prepare(work: string, { file, pattern }: GuestRun): Promise<void>
 
 /** Read-only on this side, so that no mistake in a test reaches this machine's files. */
 function describeSharing(): string {
+  // The guest's overlay cannot enter a submount, and the checkout would be one.
   const server = existsSync('/usr/libexec/virtiofsd')
-    ? '/usr/libexec/virtiofsd --shared-dir="$PWD/shared" --sandbox=chroot --cache=always'
+    ? '/usr/libexec/virtiofsd --shared-dir="$PWD/shared" --sandbox=chroot --cache=always --no-announce-submounts'
     : '/usr/lib/qemu/virtiofsd -o source="$PWD/shared",sandbox=chroot,cache=always';
   return `
     mkdir shared

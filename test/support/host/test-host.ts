@@ -1,11 +1,11 @@
 import { execFileSync, spawn, spawnSync, type ChildProcess } from 'node:child_process';
 import { chmodSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface, type Interface } from 'node:readline';
 import { setTimeout as delay } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { provideImage } from '../../../scripts/demo/demo-lab.ts';
+import { findDiskDirectory } from '../../../scripts/lab/find-disk-directory.ts';
 import type { CommandRunner } from '../../../src/hostagent/exec/command.ts';
 import { cgroupSearch } from '../../../scripts/lab/find-cgroups.ts';
 import type { AgentCommand } from './agent-process.ts';
@@ -39,7 +39,7 @@ const agentEntry = fileURLToPath(new URL('./agent-process.ts', import.meta.url))
 
 export async function createTestHost(name: string): Promise<TestHost> {
   const namespace = `mt-${name}-${process.pid}`;
-  const dataDir = mkdtempSync(join(tmpdir(), `${namespace}-`));
+  const dataDir = mkdtempSync(join(findDiskDirectory(), `${namespace}-`));
   chmodSync(dataDir, 0o711);
   execFileSync('ip', ['netns', 'add', namespace]);
   const enter = `--net=/run/netns/${namespace}`;

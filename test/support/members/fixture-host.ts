@@ -1,9 +1,9 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { chmod, mkdtemp, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
 import path from 'node:path';
 
+import { findDiskDirectory } from '../../../scripts/lab/find-disk-directory.ts';
 import { musterdProgram, musterProgram } from '../../../scripts/lab/musterd-program.ts';
 import { runCommand } from '../../../scripts/lab/run-command.ts';
 import { root } from '../../../scripts/root.ts';
@@ -61,7 +61,7 @@ function quote(words: readonly string[]): string {
 export async function createFixtureHost(
   programs: Programs = { muster: musterProgram(), musterd: musterdProgram() },
 ): Promise<FixtureHost> {
-  const directory = await mkdtemp(path.join(tmpdir(), 'muster-fixture-'));
+  const directory = await mkdtemp(path.join(findDiskDirectory(), 'muster-fixture-'));
   await chmod(directory, 0o755);
   // The names of cgroups derive from the data directory, so such hosts take turns.
   const child = spawn('flock', [home, 'sh', '-c', holder, directory, firstProcess], {

@@ -1,4 +1,4 @@
-import { spawn } from 'node:child_process';
+import { spawn, execFileSync } from 'node:child_process';
 import { once } from 'node:events';
 import { chmod, mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -49,10 +49,13 @@ export async function startGanesha(options: GaneshaOptions): Promise<TestNfsServ
 }
 
 export function formatGaneshaConfig({ address, directory, leaseSeconds, port }: GaneshaOptions): string {
+  // From version 6 on, Ganesha otherwise exits without CAP_SYS_RESOURCE. Version 4 does not know the option.
+  const version = execFileSync('ganesha.nfsd', ['-v'], { encoding: 'utf8' });
+  const flusher = /= V[45]\./.test(version) ? '' : 'Allow_Set_Io_Flusher_Fail = true;';
   return `
 NFS_CORE_PARAM { Protocols = 4; Bind_addr = ${address}; NFS_Port = ${port}; Enable_UDP = false; Enable_NLM = false; Enable_RQUOTA = false;
   # The tests' client does not reconnect.
-  RPC_Idle_Timeout_S = 3600; }
+  RPC_Idle_Timeout_S = 3600; ${flusher} }
 NFS_KRB5 { Active_krb5 = false; }
 NFSV4 { Lease_Lifetime = ${leaseSeconds}; Graceless = true; Only_Numeric_Owners = true; RecoveryRoot = "${directory}"; }
 EXPORT {

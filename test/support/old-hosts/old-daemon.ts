@@ -5,6 +5,7 @@ import { get, type IncomingMessage } from 'node:http';
 import path from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 
+import { findDiskDirectory } from '../../../scripts/lab/find-disk-directory.ts';
 import { onHostOf } from '../../../scripts/lab/member-process.ts';
 import { runCommand, tryCommand, type CommandResult } from '../../../scripts/lab/run-command.ts';
 import type { LabMember } from '../../../scripts/lab/spec.ts';
@@ -114,7 +115,7 @@ async function launch(programs: OldPrograms, host: LabMember, directory: string)
   const [program, ...args] = onHostOf(host, ['sh', script, ...places, ...cgroups]);
   const env = {
     PATH: `${path.dirname(programs.daemon)}:/usr/sbin:/usr/bin:/sbin:/bin`,
-    TMPDIR: process.env['TMPDIR'],
+    TMPDIR: findDiskDirectory(),
     [`${programs.variablePrefix}_DIR`]: directory,
   };
   await using log = await open(`${directory}.log`, 'a');
