@@ -56,12 +56,14 @@ export default defineConfig({
       files: ['web/**'],
       rules: { 'muster/no-environment': 'off', 'muster/no-system-time': 'off', 'muster/no-html': 'error' },
     },
+    { files: ['test/**/*.test.ts'], rules: { 'muster/no-fixed-wait': 'error' } },
     // mocha loads a reporter by its default export.
     { files: ['test/support/reporter.ts'], rules: { 'muster/no-default-export': 'off' } },
     {
       files: ['test/**'],
       rules: {
         'max-lines-per-function': 'off',
+        'muster/no-unseeded-choice': 'error',
         // mocha's describe and it return values that nobody awaits.
         'typescript/no-floating-promises': [
           'error',

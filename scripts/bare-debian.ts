@@ -1,5 +1,5 @@
 // `node scripts/bare-debian.ts SUITE COMMAND [SETUP]`: runs a shell command in a fresh clone of this checkout, on a Debian that has git,
-// npm and nothing else. SETUP is what comes before it, with the machine's network; for `npm test` that is "sh scripts/setup long". What this machine has besides cannot help there, as it did when the set-up missed a step.
+// npm and nothing else. SETUP is what comes before it, with the machine's network; for `npm test` that is "sh scripts/setup basic". What this machine has besides cannot help there, as it did when the set-up missed a step.
 import path from 'node:path';
 import { spawnSync } from 'node:child_process';
 

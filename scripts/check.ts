@@ -33,7 +33,7 @@ const checks: readonly Check[] = [
     verify: verifyCruised,
   },
   { name: 'unused code', command: [bin('knip')] },
-  { name: 'format', command: [bin('prettier'), '--check', '--log-level', 'warn', '.'] },
+  { name: 'format', command: [bin('prettier'), '--check', '--cache', '--log-level', 'warn', '.'] },
 ];
 
 /** A cruiser that does not understand the compiler sees few modules and reports success: count them. */

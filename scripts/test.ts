@@ -1,147 +1,175 @@
 import { spawnSync } from 'node:child_process';
 import { setMaxListeners } from 'node:events';
-import { glob } from 'node:fs/promises';
+import { globSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import path from 'node:path';
 
-import { describeError } from '../src/base/describe-error.ts';
-import { runCommand, tryCommand } from './lab/run-command.ts';
-import { readArguments } from './read-flags.ts';
+import { UsageError } from '../src/base/usage-error.ts';
+import { findMissingPrivileges } from '../src/cli/doctor/probe-privileges.ts';
+import { tryCommand } from './lab/run-command.ts';
 import { root } from './root.ts';
-import { readDurations, recordDuration } from './test/durations.ts';
 import { levels } from './test/levels.ts';
-import { openPassedRuns } from './test/passed-runs.ts';
-import { isNamed, planRuns, type Run } from './test/plan-runs.ts';
-import { chooseShare, divideIntoShares } from './test/rotation.ts';
-import { runInLanes } from './test/run-in-lanes.ts';
-import { findFailures, runMocha, type Outcome } from './test/run-mocha.ts';
+import { openPassedRuns, type PassedRuns } from './test/passed-runs.ts';
+import { planRuns, type Run } from './test/plan-runs.ts';
+import { readOptions, type TestOptions } from './test/read-options.ts';
+import { digestFiles, durations, failures, lastPasses } from './test/records.ts';
+import { sortByUrgency, type Candidate } from './test/rotation.ts';
+import { findFailures, type Interruption, type Tally } from './test/run-mocha.ts';
+import { runRound, type Round } from './test/run-round.ts';
+import { readSeed } from './test/seed.ts';
+import { selectRuns } from './test/select-runs.ts';
+import { listSetupSteps } from './test/setup-steps.ts';
 
-const { values: flags, positionals: wanted } = readArguments('[LEVEL | FILE]...', {
-  // The most runs at a time.
-  lanes: { type: 'string', default: String(Math.min(3 * availableParallelism(), 24)) },
-  // Of the long levels: run what has passed too, or count what has passed since that commit.
-  again: { type: 'boolean', default: false },
-  since: { type: 'string' },
-  // Write the duration of each run that passes into test/durations.json.
-  record: { type: 'boolean', default: false },
-});
-const allRuns = planRuns(levels, await Array.fromAsync(glob('test/**/*.test.ts', { cwd: root })));
-const asked = allRuns.filter((run) =>
-  wanted.length === 0 ? run.level.isLong !== true : wanted.some((word) => isNamed(run, word)),
-);
-const isResumable = asked.some(({ level }) => level.isLong);
-await checkArguments();
+const allRuns = planRuns(levels, globSync('test/**/*.test.ts', { cwd: root }));
 
-const durations = await Promise.try(readDurations).catch((error: unknown) => refuse(describeError(error)));
-const planned = wanted.length === 0 ? [...asked, ...(await takeShare())] : asked;
-setUp(planned.every(({ level }) => level.isLight) ? 'tests' : 'long');
-
-const passedRuns = isResumable ? await openPassedRuns(root, flags.since) : undefined;
-const outcomes = new Map<string, Outcome>();
-for (const { name, files } of planned.filter(maySkip)) {
-  const { passed, state } = passedRuns?.find(name, files) ?? {};
-  if (passed === undefined || state === undefined) continue;
-  outcomes.set(name, { passed, failed: 0, output: '' });
-  console.log(`${name} has passed at ${state.slice(0, 8)}`);
-}
-const [stop, kill] = [new AbortController(), new AbortController()];
-// Each running file listens to both.
-setMaxListeners(0, stop.signal, kill.signal);
-for (const name of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(name, interrupt);
-const runs = planned.filter(({ name }) => !outcomes.has(name));
-const untimed = runs.filter(({ level }) => level.isTimed !== true);
-// The slow ones first, so that the short ones fill the lanes at the end.
-await runInLanes(
-  untimed.toSorted((a, b) => estimateSeconds(b) - estimateSeconds(a)),
-  Number(flags.lanes),
-  runOne,
-);
-for (const run of runs.filter(({ level }) => level.isTimed === true)) await runOne(run);
-
-const broken = [...outcomes].filter(([, { failed }]) => failed > 0);
-// Repeated at the end, because CI may keep only the end of a long log.
-for (const [name, { output }] of broken) console.log(`\nfailed: ${name}\n${findFailures(output)}`);
-const [passed, failed] = [count('passed'), count('failed')];
-console.log(`\n${passed} passed, ${failed} failed`);
-process.exitCode = failed === 0 && passed > 0 && !stop.signal.aborted ? 0 : 1;
-
-async function checkArguments(): Promise<void> {
-  if (!/^[1-9]\d?$/.test(flags.lanes)) refuse('--lanes must be a number from 1 to 99');
-  const unknown = wanted.find((word) => !allRuns.some((run) => isNamed(run, word)));
-  if (unknown !== undefined) {
-    const known = levels.map((level) => level.name).join(', ');
-    const others = 'CONTRIBUTING.md has the commands for guest and soak';
-    refuse(
-      `"${unknown}" is not a level, a test file or a directory of tests; the levels are ${known}; ${others}`,
-    );
+/** Returns whether the tests have passed. */
+async function main(): Promise<boolean> {
+  const options = readOptions();
+  const seed = readSeed();
+  const failedSeeds = failures.read();
+  const failedNames = Object.keys(failedSeeds);
+  const selected = selectRuns(options, {
+    runs: allRuns,
+    describe,
+    failedNames,
+    cpus: availableParallelism(),
+  });
+  if (selected.length === 0) {
+    if (options.minutes !== undefined) throw new UsageError(`no run fits into --minutes ${options.minutes}`);
+    console.log('test: no failed run is on record, so there is nothing to repeat');
+    return true;
   }
-  // Less would run without root, and what did not run would look as if it had passed.
-  if (process.getuid?.() !== 0)
-    refuse('the setup installs packages, and tests create namespaces and mounts; run this command as root');
-  if (!isResumable && (flags.again || flags.since !== undefined))
-    refuse('--again and --since apply only to the levels of "npm run test:long"');
-  if (flags.since === undefined) return;
-  if (flags.again) refuse('--again runs everything, so it cannot be combined with --since');
-  const { code } = await tryCommand('git', ['-C', root, 'merge-base', '--is-ancestor', flags.since, 'HEAD']);
-  if (code !== 0) refuse(`--since must name HEAD or one of its ancestors, not "${flags.since}"`);
+  const passedRuns = await openResumption(options, selected);
+  if (options.list) {
+    for (const { name } of selected) console.log(name);
+    return true;
+  }
+
+  const missing = (await findMissingPrivileges()).join('; ');
+  const possible = selected.filter(({ level }) => missing === '' || level.isUnprivileged);
+  const leftOut = selected.filter((run) => !possible.includes(run));
+  if (leftOut.length > 0 && (options.requireAll || possible.length === 0)) {
+    const names = new Set(leftOut.map(({ level }) => level.name));
+    throw new UsageError(`cannot run ${[...names].join(', ')}: this process lacks ${missing}`);
+  }
+  if (!listSetupSteps(options.suite, possible).every(runScript)) return false;
+
+  const { remaining, passedBefore } = skipPassed(options, possible, passedRuns);
+  const interruption = catchInterrupts();
+  const seedOf = ({ name }: Run): number => (options.failed ? failedSeeds[name] : undefined) ?? seed;
+  const { passed, failed } = await runRounds(remaining, { options, interruption, seedOf, passedRuns });
+  if (options.suite !== 'basic') reportOverdue(selected);
+  for (const { name, level } of leftOut) console.log(`\nleft out: ${name} (${level.what})`);
+  if (leftOut.length > 0) console.log(`because this process lacks ${missing}`);
+  console.log(`\n${passed + passedBefore} passed, ${failed} failed`);
+  return failed === 0 && !interruption.stop.aborted;
 }
 
-/** A file that is named by itself always runs, and so does one whose duration is still to be recorded. */
-function maySkip({ name, level }: Run): boolean {
-  return !flags.again && wanted.includes(level.name) && (!flags.record || name in durations);
+function describe(run: Run): Candidate {
+  const pass = lastPasses.read()[run.name];
+  const isChanged = run.level.isLong === true && pass?.files !== digestFiles(run);
+  return { run, seconds: durations.read()[run.name], isChanged, passedAt: pass?.at };
 }
 
-function interrupt(): void {
-  if (!stop.signal.aborted) {
+/** Returns undefined unless long runs can be resumed, which needs a Git checkout. */
+async function openResumption(
+  { suite, again, since }: TestOptions,
+  runs: readonly Run[],
+): Promise<PassedRuns | undefined> {
+  if (suite === 'full' || !runs.some(({ level }) => level.isLong)) {
+    if (!again && since === undefined) return undefined;
+    throw new UsageError('--again and --since apply only to the levels of "npm run test:long"');
+  }
+  const { code } = await tryCommand('git', [
+    '-C',
+    root,
+    'merge-base',
+    '--is-ancestor',
+    since ?? 'HEAD',
+    'HEAD',
+  ]);
+  if (code === 0) return openPassedRuns(root, since);
+  if (since === undefined) return undefined;
+  throw new UsageError(`--since must name HEAD or one of its ancestors, not "${since}"`);
+}
+
+function runScript([name = '', ...args]: readonly string[]): boolean {
+  return spawnSync('sh', [path.join(root, 'scripts', name), ...args], { stdio: 'inherit' }).status === 0;
+}
+
+/** Only whole levels are resumed. A file that is named by itself always runs. */
+function skipPassed(
+  { again, failed, minutes, rounds, words }: TestOptions,
+  runs: readonly Run[],
+  passedRuns: PassedRuns | undefined,
+): { readonly remaining: readonly Run[]; readonly passedBefore: number } {
+  const isResumed = !again && !failed && minutes === undefined && rounds === 1;
+  const remaining: Run[] = [];
+  let passedBefore = 0;
+  for (const run of runs) {
+    const isWholeLevel = words.length === 0 || words.includes(run.level.name);
+    const pass = isResumed && isWholeLevel ? passedRuns?.find(run.name, run.files) : undefined;
+    if (pass === undefined) remaining.push(run);
+    else console.log(`${run.name} has passed at ${pass.state.slice(0, 8)}`);
+    passedBefore += pass?.passed ?? 0;
+  }
+  return { remaining, passedBefore };
+}
+
+function catchInterrupts(): Interruption {
+  const stop = new AbortController();
+  const kill = new AbortController();
+  // Each run listens to both.
+  setMaxListeners(0, stop.signal, kill.signal);
+  function interrupt(): void {
+    if (stop.signal.aborted) return;
     console.error('\ntest: waiting for the current tests and their cleanup; Ctrl-C again skips the cleanup');
     stop.abort();
     // npm passes the terminal's Ctrl-C on, so one keystroke can arrive twice.
     setTimeout(() => process.on('SIGINT', () => kill.abort()), 1_000).unref();
   }
+  for (const name of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(name, interrupt);
+  return { stop: stop.signal, kill: kill.signal };
 }
 
-function refuse(reason: string): never {
-  console.error(`test: ${reason}`);
-  process.exit(2);
+/** Stops after the first round that has a failure. */
+async function runRounds(runs: readonly Run[], round: Round): Promise<Tally> {
+  const { rounds } = round.options;
+  const tally = { passed: 0, failed: 0 };
+  for (let number = 1; number <= rounds && tally.failed === 0 && !round.interruption.stop.aborted; number++) {
+    if (rounds > 1) console.log(`\ntest: round ${number} of at most ${rounds}`);
+    for (const [run, { passed, failed, output }] of await runRound(runs, round)) {
+      tally.passed += passed;
+      tally.failed += failed;
+      // Repeated at the end, because CI may keep only the end of a long log.
+      if (failed > 0)
+        console.log(`\nfailed: ${run.name} (MUSTER_TEST_SEED=${round.seedOf(run)})\n${findFailures(output)}`);
+    }
+  }
+  if (tally.failed > 0) console.log('\nTo repeat the runs that failed: npm test -- --failed');
+  return tally;
 }
 
-async function takeShare(): Promise<readonly Run[]> {
-  const commit = await runCommand('git', ['-C', root, 'rev-parse', 'HEAD']).catch(() =>
-    refuse('the commit selects a share of the long tests, so this must be a Git checkout'),
+/** A run that is longer than every budget would otherwise wait unnoticed. */
+function reportOverdue(selected: readonly Run[]): void {
+  const others = sortByUrgency(
+    allRuns.filter((run) => run.level.isLong && !selected.includes(run)).map(describe),
   );
-  const shares = divideIntoShares(allRuns, durations);
-  const index = chooseShare(commit, shares.length);
-  const share = shares[index] ?? [];
-  const names = share.map(({ name }) => name).join(' ');
-  console.log(`test: commit ${commit.slice(0, 8)} takes share ${index + 1} of ${shares.length}: ${names}`);
-  return share;
+  const changed = others.filter(({ isChanged }) => isChanged).map(({ run }) => run.name);
+  if (changed.length > 0)
+    console.log(`\ntest: changed since their last pass, and not run: ${changed.join(' ')}`);
+  const oldest = others.find(({ isChanged }) => !isChanged);
+  if (oldest === undefined) return;
+  const { run, passedAt = 'not on record', seconds = 0 } = oldest;
+  console.log(
+    `\ntest: the most overdue long run is ${run.name} (${Math.ceil(seconds / 60)} minutes; last pass: ${passedAt})`,
+  );
 }
 
-function setUp(extent: 'long' | 'tests'): void {
-  const { status } = spawnSync('sh', [path.join(root, 'scripts', 'setup'), extent], { stdio: 'inherit' });
-  if (status !== 0) process.exit(status ?? 1);
-}
-
-async function runOne(run: Run): Promise<void> {
-  if (stop.signal.aborted) return;
-  const started = performance.now();
-  const outcome = await runMocha(run, durations[run.name], { stop: stop.signal, kill: kill.signal });
-  const seconds = (performance.now() - started) / 1000;
-  outcomes.set(run.name, outcome);
-  const isRecorded = flags.record && outcome.failed === 0;
-  if (isRecorded) recordDuration(run.name, Math.ceil(seconds));
-  if (run.level.isLong === true)
-    await passedRuns?.record(run.name, outcome.failed === 0 ? outcome.passed : undefined);
-  const end = `${run.name} took ${seconds.toFixed(1)} s${isRecorded ? ', recorded' : ''} (${outcomes.size} of ${planned.length})`;
-  // All at once, so that the output of one run stays together.
-  console.log(`\n${run.name}: ${run.level.what}\n${outcome.output.trimEnd()}\n${end}`);
-}
-
-/** A run without a recorded duration counts as slow. */
-function estimateSeconds({ name, level }: Run): number {
-  return durations[name] ?? level.timeoutMs / 1000;
-}
-
-function count(part: 'passed' | 'failed'): number {
-  return outcomes.values().reduce((sum, outcome) => sum + outcome[part], 0);
+try {
+  process.exitCode = (await main()) ? 0 : 1;
+} catch (error) {
+  if (!(error instanceof UsageError)) throw error;
+  console.error(`test: ${error.message}`);
+  process.exitCode = 2;
 }

@@ -3,11 +3,11 @@ import { once } from 'node:events';
 import { mkdir } from 'node:fs/promises';
 import path from 'node:path';
 
+import { findFreePort } from '../../scripts/lab/find-free-port.ts';
 import { profiles } from '../../src/api/generated/resources.ts';
 import { readKubeconfig } from '../../src/membership/client/read-kubeconfig.ts';
 import type { ClusterApi } from '../../src/runtime/cluster-api.ts';
 import { createClusterApi } from '../../src/runtime/create-cluster-api.ts';
-import { findFreePort } from '../../test/support/find-free-port.ts';
 import { eventually } from '../../test/support/eventually.ts';
 
 export interface BenchMember extends AsyncDisposable {

@@ -29,6 +29,16 @@ const rules = {
     "CallExpression[callee.object.name='Date'][callee.property.name='now']",
     'CallExpression[callee.name=/^set(Timeout|Interval)$/]',
   ),
+  'no-fixed-wait': forbid(
+    'Wait for a condition with eventually or waitUntil. If time itself is the input, use elapse.',
+    'ExpressionStatement > AwaitExpression > CallExpression[callee.name=/^(delay|sleep|setTimeout)$/]',
+    "AwaitExpression > NewExpression CallExpression[callee.name='setTimeout'][arguments.0.name='resolve']",
+    "CallExpression[callee.property.name='waitForTimeout']",
+  ),
+  'no-unseeded-choice': forbid(
+    'Use Math.random, fast-check or readSeed, which follow MUSTER_TEST_SEED.',
+    "ImportSpecifier[imported.name='randomInt']",
+  ),
   'no-environment': forbid(
     'Settings come in as arguments; only daemon, cli, scripts and benchmarks read the environment.',
     "MemberExpression[object.name='process'][property.name='env']",

@@ -12,10 +12,14 @@ export interface Level {
   readonly hasDirectoriesApart?: boolean;
   /** Judges how long something takes: nothing else runs meanwhile. */
   readonly isTimed?: boolean;
-  /** `npm test` takes only a share of it (see `rotation.ts`), and `npm run test:long` all. */
+  /** `npm test` runs it. `npm run test:full` runs the other levels. */
+  readonly isBasic?: boolean;
+  /** `npm run test:full` takes only a share of it (see `rotation.ts`), and `npm run test:long` all. */
   readonly isLong?: boolean;
-  /** Needs only `scripts/setup tests`, without Ceph, OVN and the Debian systems of test hosts. */
-  readonly isLight?: boolean;
+  /** Creates no namespace, mount or container, and works as any user. */
+  readonly isUnprivileged?: boolean;
+  /** The argument of `scripts/setup` that installs what it needs; by default `long`. */
+  readonly setup?: 'basic' | 'tests';
   /** Directories whose lines have to be covered: where a wrong decision costs data. */
   readonly covered?: readonly string[];
 }
@@ -25,17 +29,42 @@ export const levels: readonly Level[] = [
     name: 'unit',
     what: 'decisions, formats',
     timeoutMs: 60_000,
-    isLight: true,
+    isBasic: true,
+    isUnprivileged: true,
+    setup: 'basic',
     covered: ['src/reconcilers'],
   },
   {
     name: 'integration',
     what: 'modules with their real dependencies',
     timeoutMs: 30_000,
-    isLight: true,
+    setup: 'tests',
     hasDirectoriesApart: true,
   },
-  { name: 'conformance', what: "the API to Kubernetes' own clients", timeoutMs: 30_000, isLight: true },
+  {
+    name: 'conformance',
+    what: "the API to Kubernetes' own clients",
+    timeoutMs: 30_000,
+    isBasic: true,
+    isUnprivileged: true,
+    setup: 'basic',
+  },
+  {
+    name: 'simulated',
+    what: 'a fixed history, and the simulated demo',
+    timeoutMs: 300_000,
+    hasFilesApart: true,
+    isBasic: true,
+    isUnprivileged: true,
+    setup: 'basic',
+  },
+  {
+    name: 'main-job',
+    what: 'apply, exec, move, back up, restore and lose the leader, on three real members',
+    timeoutMs: 180_000,
+    isBasic: true,
+    setup: 'basic',
+  },
   { name: 'fuzz', what: 'the parsers of the C helpers, under libFuzzer', timeoutMs: 120_000 },
   { name: 'host', what: 'real containers, networks and disks', timeoutMs: 60_000, hasFilesApart: true },
   { name: 'cluster', what: 'several members in network namespaces', timeoutMs: 180_000, hasFilesApart: true },
@@ -51,7 +80,8 @@ export const levels: readonly Level[] = [
     name: 'histories',
     what: 'generated histories of a simulated cluster',
     timeoutMs: 1_200_000,
-    isLight: true,
+    isUnprivileged: true,
+    setup: 'basic',
   },
   { name: 'timing', what: 'the store answers in time, and rests', timeoutMs: 60_000, isTimed: true },
   {

@@ -66,7 +66,10 @@ async function readState(
   const commit = (await git('rev-parse', 'HEAD')).trim();
   const changed = await git('diff', '--name-only', '--no-renames', '-z', 'HEAD');
   const added = await git('ls-files', '--others', '--exclude-standard', '-z');
-  const files = `${changed}${added}`.split('\0').filter((name) => name !== '');
+  // The tests themselves write the records in test/.
+  const files = `${changed}${added}`
+    .split('\0')
+    .filter((name) => name !== '' && !/^test\/[\w-]+\.json$/.test(name));
   if (files.length === 0) return commit;
   const hash = createHash('sha256');
   for (const name of files) {

@@ -1,16 +1,25 @@
-// Each run of `npm test` also takes one share of the long levels, so that a test there cannot stay broken unnoticed.
-import type { Durations } from './durations.ts';
+// Chooses among the long runs, which together take most of a day. The choice depends only on the files in the checkout.
+import { compareText } from '../../src/base/compare-text.ts';
 import type { Run } from './plan-runs.ts';
 
-/** The most that the runs of one share take together. They run beside the other levels, so they add less than that. */
+/** The most that the runs of CI's share take together. They run beside the other levels, so they add less than that. */
 export const maxShareSeconds = 300;
+
+export interface Candidate {
+  readonly run: Run;
+  /** Undefined for a new run. */
+  readonly seconds: number | undefined;
+  /** Its test files differ from the recorded ones. */
+  readonly isChanged: boolean;
+  readonly passedAt: string | undefined;
+}
 
 const needsConda = 'needs micromamba, which Debian does not have';
 const needsDownload = 'installs a Debian system or image of its own, which takes minutes the first time';
-const needsZfs = 'needs the ZFS module, which takes too long to compile';
+export const needsZfs = 'needs the ZFS module, which takes too long to compile';
 
-/** Runs that need more than `scripts/setup long` installs. */
-export const notRotated: Readonly<Record<string, string>> = {
+/** Runs that need more than `scripts/setup long` installs. Only `npm run test:long` takes them. */
+export const notInCi: Readonly<Record<string, string>> = {
   'long/argocd.test.ts': needsConda,
   'long/backup-faults.test.ts': needsConda,
   'long/compose-reference.test.ts': needsConda,
@@ -35,28 +44,32 @@ export const notRotated: Readonly<Record<string, string>> = {
   'long/zfs.test.ts': needsZfs,
 };
 
-/**
- * Divides the runs of the long levels into shares, each run into exactly one. Leaves out a run that has no recorded duration,
- * exceeds a share by itself, or needs the machine to itself.
- */
-export function divideIntoShares(runs: readonly Run[], durations: Durations): readonly (readonly Run[])[] {
-  const secondsOf = ({ name }: Run): number => durations[name] ?? Infinity;
-  const eligible = runs
-    .filter(({ name, level }) => level.isLong === true && level.isTimed !== true && !(name in notRotated))
-    .filter((run) => secondsOf(run) <= maxShareSeconds);
-  const shares: { seconds: number; readonly runs: Run[] }[] = [];
-  for (const run of eligible.toSorted((a, b) => secondsOf(b) - secondsOf(a))) {
-    const share = shares.find(({ seconds }) => seconds + secondsOf(run) <= maxShareSeconds);
-    if (share === undefined) shares.push({ seconds: secondsOf(run), runs: [run] });
-    else {
-      share.seconds += secondsOf(run);
-      share.runs.push(run);
-    }
-  }
-  return shares.map((share) => share.runs);
+/** Changed runs come first, and then those whose last pass is the oldest. */
+export function sortByUrgency(candidates: readonly Candidate[]): readonly Candidate[] {
+  return candidates.toSorted(
+    (a, b) =>
+      Number(b.isChanged) - Number(a.isChanged) ||
+      compareText(a.passedAt ?? '', b.passedAt ?? '') ||
+      compareText(a.run.name, b.run.name),
+  );
 }
 
-/** The index of a commit's share. It depends on nothing else, so a rerun repeats it. */
-export function chooseShare(commit: string, shareCount: number): number {
-  return Number.parseInt(commit.slice(0, 8), 16) % shareCount;
+/** Returns the most urgent runs that end within `seconds` if `lanes` of them run at a time. A new run counts as a whole share. */
+export function fillBudget(candidates: readonly Candidate[], seconds: number, lanes: number): readonly Run[] {
+  const usedSeconds = Array.from({ length: lanes }, () => 0);
+  const chosen: Run[] = [];
+  for (const { run, seconds: needed = Math.min(maxShareSeconds, seconds) } of sortByUrgency(candidates)) {
+    const isAlone = run.level.isTimed === true;
+    const start = isAlone ? Math.max(...usedSeconds) : Math.min(...usedSeconds);
+    if (start + needed > seconds) continue;
+    if (isAlone) usedSeconds.fill(start + needed);
+    else usedSeconds[usedSeconds.indexOf(start)] = start + needed;
+    chosen.push(run);
+  }
+  return chosen;
+}
+
+export function chooseShare(candidates: readonly Candidate[]): readonly Run[] {
+  const eligible = candidates.filter(({ run }) => run.level.isTimed !== true && !(run.name in notInCi));
+  return fillBudget(eligible, maxShareSeconds, 1);
 }

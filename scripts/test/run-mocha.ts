@@ -4,6 +4,7 @@ import path from 'node:path';
 import { stripVTControlCharacters } from 'node:util';
 
 import { root } from '../root.ts';
+import { buildEnvironment } from './build-environment.ts';
 import type { Level } from './levels.ts';
 import type { Run } from './plan-runs.ts';
 
@@ -17,6 +18,21 @@ const limitMinutes = { usual: 25, unmeasuredLong: 60 };
 const endGraceMs = 20_000;
 const maxLines = 150;
 const closingLine = /^(\d+) passed, (\d+) failed$/m;
+
+/** Commands that particular runs are started through. */
+const launchers: Readonly<Record<string, readonly string[]>> = {
+  // lxcfs 6 works only if it may inspect PID 1, which a sandbox's init can forbid. This run gets a PID 1 of its own.
+  'host/hostagent/container-view.test.ts': [
+    'unshare',
+    '--pid',
+    '--kill-child',
+    '--mount-proc',
+    'bash',
+    '-c',
+    '"$@"; exit',
+    'init',
+  ],
+};
 
 export interface Tally {
   readonly passed: number;
@@ -37,20 +53,23 @@ export interface Interruption {
 
 /** Runs the files in a process of their own. A run that is interrupted has failed. */
 export function runMocha(
-  { level, files }: Run,
-  recordedSeconds: number | undefined,
+  { name, level, files }: Run,
+  { seed, recordedSeconds }: { readonly seed: number; readonly recordedSeconds: number | undefined },
   { stop, kill }: Interruption,
 ): Promise<Outcome> {
   const options = ['--timeout', String(level.timeoutMs), '--reporter', 'test/support/reporter.ts'];
-  const child = spawn(process.execPath, [...coverageOf(level), mocha, ...options, ...files], {
+  const launcher = launchers[name];
+  const command = [process.execPath, ...coverageOf(level), mocha, ...options, ...files];
+  const child = spawn('env', [...(launcher ?? []), ...command], {
     cwd: root,
-    env: { ...process.env, ...cacheOf(level) },
+    env: buildEnvironment(level, seed),
     stdio: ['ignore', 'pipe', 'pipe'],
     // Ctrl-C would otherwise kill it before it has removed its daemons, namespaces and mounts.
     detached: true,
   });
   const listeners = [
-    addAbortListener(stop, () => child.kill('SIGUSR2')),
+    // A launcher would die of the signal, so its run goes on to its end.
+    addAbortListener(stop, () => launcher === undefined && child.kill('SIGUSR2')),
     addAbortListener(kill, () => child.kill('SIGKILL')),
   ];
   const { promise, resolve } = Promise.withResolvers<Outcome>();
@@ -107,13 +126,6 @@ export function findFailures(output: string): string {
   const lines = stripVTControlCharacters(output).trimEnd().split('\n');
   const start = lines.findLastIndex((line) => /^\s+\d+ failing$/.test(line));
   return (start === -1 ? lines.slice(-maxLines) : lines.slice(start, start + maxLines)).join('\n');
-}
-
-/** Many processes compile the same files. Not where lines are counted, which the cache blurs, nor on the foreign hosts of long tests. */
-function cacheOf({ covered, isLong = false }: Level): NodeJS.ProcessEnv {
-  return covered !== undefined || isLong
-    ? {}
-    : { NODE_COMPILE_CACHE: path.join(root, 'build', 'compile-cache') };
 }
 
 function coverageOf({ covered = [] }: Level): string[] {

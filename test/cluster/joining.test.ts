@@ -4,6 +4,7 @@ import path from 'node:path';
 import { runMusterd } from '../../scripts/lab/member-process.ts';
 import { members } from '../../src/api/generated/resources.ts';
 import { clusterTimeoutMs, useTestCluster } from '../support/cluster.ts';
+import { elapse } from '../support/elapse.ts';
 
 describe('cluster: joining by token', function () {
   this.timeout(clusterTimeoutMs);
@@ -74,7 +75,7 @@ describe('cluster: joining by token', function () {
     await setExpiry('1S');
     const token = await issueToken('n2');
     await setExpiry('3H');
-    await new Promise((resolve) => setTimeout(resolve, 2_000));
+    await elapse(2_000, 'expiry');
     const content = { ...decode(token), expires_at: '2100-01-01T00:00:00Z' };
     // The cluster forgets expired tokens by and by, and a moment earlier where this host is slow.
     const forgotten = /it was already used, was replaced by a newer one, or never existed/;

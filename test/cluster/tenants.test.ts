@@ -11,6 +11,7 @@ import { readKubeconfig } from '../../src/membership/client/read-kubeconfig.ts';
 import { createTenant, type Tenant } from '../support/apiserver/tenant.ts';
 import { musterAs } from '../support/clients/muster-as.ts';
 import { clusterTimeoutMs, type TestCluster, useTestCluster } from '../support/cluster.ts';
+import { elapse } from '../support/elapse.ts';
 import { eventually } from '../support/eventually.ts';
 
 interface Owner extends Tenant {
@@ -191,7 +192,7 @@ describe('cluster: two tenants', function () {
       // A limit for a machine that is busy with other things too; without any it takes minutes, or for ever.
       assert(performance.now() - started < 5_000, 'the API is slow');
       assert((await inside(blue, 'true')).code === 0, 'nothing can be started in blue’s container');
-      await new Promise((resolve) => setTimeout(resolve, 1_000));
+      await elapse(1_000, 'pacing');
     }
     await Promise.all(attacks);
     assert.equal((await blue.api.send('GET', blue.path('instances/web'))).code, 200);

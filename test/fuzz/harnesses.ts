@@ -12,7 +12,7 @@ export interface Harness {
   /** Further sources and libraries. */
   readonly links?: readonly string[];
   readonly maxBytes: number;
-  /** The executions in `npm test`. */
+  /** The executions in `npm run test:full`. */
   readonly shortRuns: number;
   /** Functions of the product that every run must reach. */
   readonly reaches: readonly string[];

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import fc, { type Arbitrary } from 'fast-check';
+import { readSeed } from '../../scripts/test/seed.ts';
 import type { Target } from './target.ts';
 
 /** One surface, and what is thrown at it. */
@@ -17,7 +18,7 @@ export interface Attack<Input> {
  * The same inputs at every change, so that what fails was broken by it; `npm run test:long` tries others. What it finds is
  * repeated with MUSTER_TEST_SEED.
  */
-export const seed = Number(process.env['MUSTER_TEST_SEED'] ?? 694_179);
+export const seed = readSeed();
 /** At rest a member has about 200. */
 const maxMegabytes = 900;
 // Where something is wrong, the smallest input that shows it is looked for so long.

@@ -7,6 +7,7 @@ import { createClusterApi } from '../../src/runtime/create-cluster-api.ts';
 import { openShell } from '../support/clients/open-shell.ts';
 import { useTestCluster } from '../support/cluster.ts';
 import { changeAcme, waitForAcme } from '../support/clusters/acme-cluster.ts';
+import { elapse } from '../support/elapse.ts';
 import { eventually } from '../support/eventually.ts';
 import { findLeader, waitForRoles } from '../support/observers/member-roles.ts';
 import { startPebble, type Pebble } from '../support/servers/pebble.ts';
@@ -74,7 +75,7 @@ describe('a certificate from an ACME authority on three members', function () {
     assert.equal(await shell.echo('before'), 'before');
     // Any look that is shown something else than a good certificate fails the test.
     for (let shown = [former]; shown.includes(former);) {
-      await new Promise((resolve) => setTimeout(resolve, 500));
+      await elapse(500, 'pacing');
       shown = await Promise.all(all.map((one) => pebble.fingerprintAt(one, domain)));
     }
     await cluster().kubectl(['create', 'configmap', 'renewed']);

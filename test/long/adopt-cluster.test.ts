@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
-import { setTimeout as delay } from 'node:timers/promises';
 import { ensureMemberNetwork } from '../../scripts/lab/host-network.ts';
 import { instances, members } from '../../src/api/generated/resources.ts';
 import { usePrompt } from '../support/clients/prompt.ts';
 import { useTestCluster } from '../support/cluster.ts';
+import { elapse } from '../support/elapse.ts';
 import { readNic, useAdopt } from '../support/old-hosts/adopt-prompt.ts';
 import { furnish } from '../support/old-hosts/furnish.ts';
 import { startLxdCluster, type LxdCluster } from '../support/old-hosts/lxd-cluster.ts';
@@ -62,7 +62,7 @@ describe('long: a cluster of LXD becomes one of Muster', function () {
       const over = new AbortController();
       const watching = (async () => {
         while (!over.signal.aborted) {
-          await delay(300);
+          await elapse(300, 'pacing');
           for (const other of numbers.filter((one) => one !== number))
             assert.equal(await readPage(other), `page ${other}`);
           assert.equal((await on(3).lxc('list -c n -f csv')).split('\n').length, 3);

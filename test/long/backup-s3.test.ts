@@ -5,6 +5,7 @@ import path from 'node:path';
 
 import { S3mini } from 's3mini';
 
+import { findFreePort } from '../../scripts/lab/find-free-port.ts';
 import { describeNetwork } from '../../scripts/lab/spec.ts';
 import { backupSchedules, storagePools } from '../../src/api/generated/resources.ts';
 import { testUsers } from '../support/ceph/ceph-users.ts';
@@ -13,7 +14,6 @@ import { runMuster } from '../support/clients/run-muster.ts';
 import { useTestCluster } from '../support/cluster.ts';
 import { restoreOnNewHosts, tryMuster } from '../support/clusters/restore-cluster.ts';
 import { eventually } from '../support/eventually.ts';
-import { findFreePort } from '../support/find-free-port.ts';
 import { applyImage, buildInstance, waitUntilReady } from '../support/workloads/instances.ts';
 
 const access = { accessKeyId: 'backups', secretAccessKey: 'not-much-of-a-secret' };

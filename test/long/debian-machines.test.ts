@@ -2,7 +2,6 @@ import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
-import { setTimeout as delay } from 'node:timers/promises';
 
 import { musterProgram } from '../../scripts/lab/musterd-program.ts';
 import { runCommand } from '../../scripts/lab/run-command.ts';
@@ -10,6 +9,7 @@ import { findCondition } from '../../src/api/conditions.ts';
 import { instances } from '../../src/api/generated/resources.ts';
 import { runMuster } from '../support/clients/run-muster.ts';
 import { useTestCluster, type TestCluster } from '../support/cluster.ts';
+import { elapse } from '../support/elapse.ts';
 import { eventually } from '../support/eventually.ts';
 import { provideCloudImage } from '../support/images/cloud-image.ts';
 import { provideDebianMachine } from '../support/images/debian-image.ts';
@@ -23,7 +23,7 @@ const longestMs = 60 * 60_000;
 async function waitForCloudInit(cluster: TestCluster): Promise<void> {
   await eventually('cloud-init has finished', 4 * bootMs, async () => {
     // Asked more often, the member takes the CPU from the guest.
-    await delay(2_000);
+    await elapse(2_000, 'pacing');
     const { status } = await cluster.get(instances, 'vm');
     assert.match(findCondition(status, 'Ready')?.reason ?? '', /^(Ready|CloudInitFailed)$/);
   });

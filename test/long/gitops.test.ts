@@ -1,5 +1,4 @@
 import assert from 'node:assert/strict';
-import { setTimeout as delay } from 'node:timers/promises';
 
 import { describeNetwork } from '../../scripts/lab/spec.ts';
 import { configMaps, events, secrets } from '../../src/api/builtin.ts';
@@ -13,6 +12,7 @@ import { runMuster } from '../support/clients/run-muster.ts';
 import { clusterTimeoutMs, useTestCluster } from '../support/cluster.ts';
 import { eventually } from '../support/eventually.ts';
 import { startGitServer, type GitServer, type TestRepository } from '../support/servers/git-server.ts';
+import { waitUntilStable, waitUntil } from '../support/wait-until.ts';
 import { buildConfigMap, makeTenant } from '../support/workloads/git-objects.ts';
 import { applyImage, buildInstance, readContainers, waitUntilReady } from '../support/workloads/instances.ts';
 
@@ -118,12 +118,12 @@ describe('long: a Git repository of 200 objects on three members', function () {
   });
 
   it('writes nothing at the following syncs', async () => {
-    // Until the instances have told of their addresses.
-    await delay(10_000);
     const all = [...kinds, secrets, events, gitRepositories];
-    const [before, asked] = [await readVersions(all), server.requests.length];
-    // Each is two requests.
-    while (server.requests.length < asked + 6) await delay(500);
+    // The instances may still be reporting their addresses.
+    const before = await waitUntilStable(() => readVersions(all), 10_000);
+    const asked = server.requests.length;
+    // Each sync is two requests.
+    await waitUntil(() => assert(server.requests.length >= asked + 6), 120_000);
     assert.deepEqual(await readVersions(all), before);
     // This has every object compared with the API again.
     const objects = await readVersions(kinds);

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { mkdir, readdir, readFile } from 'node:fs/promises';
 import path from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 
 import { runCommand } from '../../scripts/lab/run-command.ts';
 import { formatTarHeader, tarEnd } from '../../src/base/tar/header.ts';
 import { runMuster } from '../support/clients/run-muster.ts';
 import { useTestCluster } from '../support/cluster.ts';
+import { elapse } from '../support/elapse.ts';
 import { eventually } from '../support/eventually.ts';
 import { bootMs, driveMachine, importMachineImage } from '../support/workloads/machines.ts';
 
@@ -84,7 +84,7 @@ echo 'architecture: x86_64' >metadata.yaml; tar -cf pipes.tar metadata.yaml root
     before(async () => {
       await muster('file push - vm/root/hostile', hostileAgent);
       await vm.sh('setsid sh /root/hostile </dev/null >/dev/null 2>&1 & sleep 0.5');
-      await sleep(5_000);
+      await elapse(5_000, 'fault');
       await eventually('its answer', 60_000, askWho);
     });
 

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
-import { setTimeout as delay } from 'node:timers/promises';
 import { isTrue } from '../../src/api/conditions.ts';
 import { networks } from '../../src/api/generated/resources.ts';
 import { buildNetwork } from '../support/build-objects.ts';
 import { useTestCluster } from '../support/cluster.ts';
+import { elapse } from '../support/elapse.ts';
 import { eventually } from '../support/eventually.ts';
 import { assertConnectionSurvivesMove } from '../support/workloads/connection-over-move.ts';
 import { applyImage, buildList } from '../support/workloads/instances.ts';
@@ -31,7 +31,7 @@ describe('long: bridges that span the members', function () {
       }),
     );
     const killSoon = async (number: number): Promise<void> => {
-      await delay(Math.random() * 1_500);
+      await elapse(Math.random() * 1_500, 'fault');
       await cluster().kill(cluster().lab.member(number));
       await cluster().lab.start(cluster().lab.member(number));
     };

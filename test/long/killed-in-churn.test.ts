@@ -1,17 +1,17 @@
 import assert from 'node:assert/strict';
-import { randomInt } from 'node:crypto';
 import { readdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
-import { setTimeout as delay } from 'node:timers/promises';
 
 import { runCommand } from '../../scripts/lab/run-command.ts';
 import { waitUntilServing } from '../../scripts/lab/wait-until-serving.ts';
+import { readSeed } from '../../scripts/test/seed.ts';
 import { findCondition } from '../../src/api/conditions.ts';
 import type { Instance } from '../../src/api/generated/instance.ts';
 import { instances, members, snapshots, storagePools } from '../../src/api/generated/resources.ts';
 import type { Snapshot } from '../../src/api/generated/snapshot.ts';
 import { createRandom } from '../proof/random.ts';
 import { useTestCluster } from '../support/cluster.ts';
+import { elapse } from '../support/elapse.ts';
 import { eventually } from '../support/eventually.ts';
 import { readCgroupFile } from '../support/host/cgroup-file.ts';
 import { assertHostsAre, readHostState, type HostState } from '../support/observers/host-state.ts';
@@ -24,7 +24,7 @@ import {
   type DesiredAddress,
 } from './churn/requests.ts';
 
-const seed = Number(process.env['MUSTER_TEST_SEED'] ?? randomInt(2 ** 31));
+const seed = readSeed();
 const kills = Number(process.env['MUSTER_TEST_KILLS'] ?? 100);
 const changesPerKill = 4;
 const checkEvery = 10;
@@ -123,12 +123,12 @@ describe(`long: musterd killed ${kills} times during a churn (MUSTER_TEST_SEED=$
     const moments = createRandom(seed).fork('kills');
     const change = async (): Promise<void> => {
       for (let count = 0; count < changesPerKill; count += 1) {
-        await delay(choices.between(0, 600));
+        await elapse(choices.between(0, 600), 'pacing');
         await send(changeRequest(requests, choices));
       }
     };
     const kill = async (): Promise<void> => {
-      await delay(moments.between(0, 2_500));
+      await elapse(moments.between(0, 2_500), 'fault');
       await open().kill(member());
       await open().lab.start(member());
       await waitUntilServing(member());

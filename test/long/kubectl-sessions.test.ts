@@ -2,11 +2,11 @@ import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { readFile, rm, stat, truncate, writeFile } from 'node:fs/promises';
 import path from 'node:path';
-import { setTimeout as delay } from 'node:timers/promises';
 
 import { usePrompt } from '../support/clients/prompt.ts';
 import { useKubectlInside } from '../support/clients/use-kubectl-inside.ts';
 import { kubectlPath, useTestCluster } from '../support/cluster.ts';
+import { elapse } from '../support/elapse.ts';
 import { eventually } from '../support/eventually.ts';
 import { applyImage, buildInstance, waitUntilReady } from '../support/workloads/instances.ts';
 
@@ -45,7 +45,7 @@ describe('long: kubectl in an instance on another member', function () {
     try {
       await eventually('the program to stand still', 60_000, async () => {
         const written = await readWritten();
-        await delay(1_000);
+        await elapse(1_000, 'absence');
         assert.match(written, /wchar: \d{5,8}\b/);
         assert.equal(await readWritten(), written);
       });
@@ -78,7 +78,7 @@ describe('long: kubectl in an instance on another member', function () {
   it('records usage samples of the instance in the state of its member', async () => {
     const state = '/apis/muster.dev/v1alpha1/members/n2/state?history=true';
     await eventually('a sample', 200_000, async () => {
-      await delay(3_000);
+      await elapse(3_000, 'pacing');
       assert.match(await cluster().kubectl(['get', '--raw', state]), /"processCount":[1-9]/);
     });
     assert.match(await muster('top far'), /^TIME +CPUS .*\n20\S+ +[\d.]+ +\d+MiB +[1-9]\d* +\d+KiB\/s/);

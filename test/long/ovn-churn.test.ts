@@ -1,5 +1,4 @@
 import assert from 'node:assert/strict';
-import { setTimeout as delay } from 'node:timers/promises';
 import { runCommand } from '../../scripts/lab/run-command.ts';
 import { clusters, instances, networks } from '../../src/api/generated/resources.ts';
 import {
@@ -11,8 +10,10 @@ import {
   useOvnCluster,
   waitForDatabases,
 } from '../support/clusters/ovn-cluster.ts';
+import { elapse } from '../support/elapse.ts';
 import { eventually } from '../support/eventually.ts';
 import { readHostState, type HostState } from '../support/observers/host-state.ts';
+import { waitUntilStable } from '../support/wait-until.ts';
 import { buildList } from '../support/workloads/instances.ts';
 
 const rounds = 10;
@@ -80,8 +81,7 @@ describe('long: OVN leaves nothing behind', function () {
         members().map((member) => dump(ovnFile(member, 'db.sock'), 'Open_vSwitch', 'Interface', 'name')),
       ),
     });
-    await delay(5_000);
-    const before = await read();
+    const before = await waitUntilStable(read, 5_000);
     for (let round = 0; round < rounds; round += 1) {
       const names = Array.from({ length: atOnce }, (_, index) => `net${index}`);
       const objects = [
@@ -97,7 +97,7 @@ describe('long: OVN leaves nothing behind', function () {
         ),
       ];
       await eventually('the objects', 60_000, () => cluster().apply(buildList(objects)));
-      await delay(round * 200);
+      await elapse(round * 200, 'fault');
       await restart(round);
       // Every other round is cut short wherever it is.
       if (round % 2 === 0)
@@ -112,7 +112,7 @@ describe('long: OVN leaves nothing behind', function () {
         );
       await remove('instances', '--all');
       await remove('networks', ...names);
-      await delay(round * 200);
+      await elapse(round * 200, 'fault');
       await restart(round + 1);
       await untilLeft(['musterbr0', 'stays', 'world']);
     }

@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict';
 import { readFile, rm, writeFile } from 'node:fs/promises';
-import { setTimeout as delay } from 'node:timers/promises';
 import { runMusterd } from '../../scripts/lab/member-process.ts';
 import { runCommand, tryCommand } from '../../scripts/lab/run-command.ts';
 import { describeNetwork } from '../../scripts/lab/spec.ts';
@@ -22,6 +21,7 @@ import {
   waitForDatabases,
   world,
 } from '../support/clusters/ovn-cluster.ts';
+import { elapse } from '../support/elapse.ts';
 import { eventually } from '../support/eventually.ts';
 import { addressOf } from '../support/workloads/instances.ts';
 import { waitUntilSettled } from '../support/workloads/moves.ts';
@@ -244,7 +244,7 @@ describe('long: networks of type ovn on three members', function () {
       assert.match(await runIn(await enterGuest(cluster(), 'blue/b'), 'nft list ruleset'), /packets 0 /);
       await assert.rejects(sh('red/a', 'nslookup -type=a b.blue.muster'));
       await patch('network/red', { peers: ['blue'] });
-      await delay(1_000);
+      await elapse(1_000, 'absence');
       assert.equal(await reaches('red/a', b), false);
       await patch('network/blue', { peers: ['red'] });
       await untilReaches('red/a', b);
@@ -382,17 +382,17 @@ describe('long: networks of type ovn on three members', function () {
         if (leader === gateway) return;
         // Asked to hand it on, two would do so back and forth. An election is won by chance.
         if (leader !== 0) process.kill(await pidOf(leader, 'southbound'), 'SIGKILL');
-        await delay(8_000);
+        await elapse(8_000, 'pacing');
         assert.fail(`n${leader} has led`);
       });
       await waitForDatabases(cluster(), 3);
-      await delay(3_000);
+      await elapse(3_000, 'fault');
       await untilReaches(`c${other}`, world.ipv4);
       const pinging = runIn(
         await enterGuest(cluster(), `c${other}`),
         `ping -nD -i0.1 -w14 ${world.ipv4} || :`,
       );
-      await delay(1_000);
+      await elapse(1_000, 'fault');
       const repair = await cutHost(cluster(), lab.member(gateway));
       const times = [...(await pinging).matchAll(/^\[([\d.]+)\] \d+ bytes from/gm)].map(([, time]) =>
         Number(time),

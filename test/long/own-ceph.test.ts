@@ -9,13 +9,13 @@ import { findCondition } from '../../src/api/conditions.ts';
 import { cephClusters, cephDisks, members } from '../../src/api/generated/resources.ts';
 import { musterApiVersion as apiVersion } from '../../src/api/meta.ts';
 import { useTestCluster } from '../support/cluster.ts';
+import { elapse } from '../support/elapse.ts';
 import { eventually } from '../support/eventually.ts';
 import { applyImage, waitUntilReady } from '../support/workloads/instances.ts';
 import { usePrompt } from '../support/clients/prompt.ts';
 import { musterProgram } from '../../scripts/lab/musterd-program.ts';
 import { runSection } from '../support/docs/run-section.ts';
 import { restoreOnNewHosts } from '../support/clusters/restore-cluster.ts';
-import { setTimeout as delay } from 'node:timers/promises';
 
 const waitMs = 240_000;
 
@@ -219,7 +219,7 @@ describe('long: the Ceph that one member runs', function () {
   it('is taken down only when it, its pool and its disks are all deleted', async () => {
     await cluster().kubectl(['delete', 'cephcluster,cephdisk', '--all', '--wait=false']);
     await waitForCondition('InUse', /pool remote/, 'True');
-    await delay(30_000); // the keeper has seen the deletions by then
+    await elapse(30_000, 'absence');
     await inside('web', 'echo more >>/root/file; sync');
     await muster('delete web --force');
     await muster('profile device set default root pool=local');

@@ -2,7 +2,6 @@ import assert from 'node:assert/strict';
 import { globSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
-import { setTimeout as delay } from 'node:timers/promises';
 
 import { loadAll } from 'js-yaml';
 
@@ -20,6 +19,7 @@ import { describeContainers, formCluster, importBusybox } from '../support/bare-
 import { ensurePreviousRelease } from '../support/bare-hosts/previous-release.ts';
 import { pollApi, type Load, type LoadReport } from '../support/bare-hosts/steady-load.ts';
 import { kubectlPath } from '../support/cluster.ts';
+import { elapse } from '../support/elapse.ts';
 import { eventually } from '../support/eventually.ts';
 
 const target = { suite: 'trixie', architecture: 'amd64' };
@@ -80,7 +80,7 @@ describe('long: three members go from the package of the release before to this 
     await host.run(
       `muster launch busybox after-${host.name} --target ${host.name}; muster delete --force after-${host.name}`,
     );
-    await delay(3_000);
+    await elapse(3_000, 'absence');
   }
 
   async function write(server: string, number: number): Promise<void> {

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
-import { setTimeout as delay } from 'node:timers/promises';
 import { isTrue } from '../../src/api/conditions.ts';
 import type { Network } from '../../src/api/generated/network.ts';
 import { instances, networks } from '../../src/api/generated/resources.ts';
+import { elapse } from '../support/elapse.ts';
 import {
   buildObject,
   buildPlacedInstance,
@@ -40,14 +40,14 @@ describe('long: networks on a parent, under kills of the agent', function () {
       ip link set wire0 up; ip link add their0 up address 02:00:00:00:00:01 type bridge`);
     let agent = await host.startAgent();
     const killSoon = async (): Promise<void> => {
-      await delay(Math.random() * 3_000);
+      await elapse(Math.random() * 3_000, 'fault');
       await agent.kill();
       agent = await host.startAgent();
     };
     const untilCreated = (count: number) =>
       eventually(
         async () => {
-          await delay(500);
+          await elapse(500, 'pacing');
           const all = (await agent.ask({ verb: 'list', resource: networks })) as readonly Network[];
           return all.filter(({ status }) => status?.members?.[0]?.state === 'Created').length;
         },

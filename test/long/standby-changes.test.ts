@@ -1,6 +1,6 @@
-import { setTimeout as sleep } from 'node:timers/promises';
 import { findCondition, isTrue } from '../../src/api/conditions.ts';
 import { clusters, instances, snapshots, storageVolumes } from '../../src/api/generated/resources.ts';
+import { elapse } from '../support/elapse.ts';
 import { SimMembers } from '../support/members/sim-members.ts';
 
 // A member that is down and not yet missed holds up the next copy.
@@ -48,7 +48,7 @@ describe('long: a standby copy while things change', function () {
     await sim.crash('n3');
     await sim.patch(instances, 'web', { spec: { standby: { member: 'n3' } } });
     await sim.until(instances, 'web', ({ status }) => status?.standby?.member === 'n3');
-    await sleep(2_000); // in which n2 would discard it
+    await elapse(2_000, 'absence'); // in which n2 would discard it
     await sim.untilKnownTo('web', ['n1', 'n2']);
     await untilHealable('HasStandby');
     await sim.revive('n3');

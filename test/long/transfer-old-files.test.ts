@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
-import { setTimeout as delay } from 'node:timers/promises';
 import { systemClock } from '../../src/base/clock.ts';
 import { silentLogger } from '../../src/base/logger.ts';
 import { createCommandBroker } from '../../src/hostagent/exec/command-broker.ts';
 import { createHost } from '../../src/hostagent/host.ts';
 import { neverAborted } from '../support/build-objects.ts';
 import { received, runInVolume, sent, transferOnce } from '../support/contracts/transfer-contract.ts';
+import { elapse } from '../support/elapse.ts';
 import { createTestHost } from '../support/host/test-host.ts';
 
 // Files that changed in the last two minutes are always read again, and nothing but time makes a file older.
@@ -33,7 +33,7 @@ describe('long: the last pass of a transfer', () => {
       sent,
       'mkdir app next; echo 1 >app/v; echo 2 >next/v; echo a >sly; echo b >calm; touch -d @1 */v sly',
     );
-    await delay(agingMs);
+    await elapse(agingMs, 'expiry');
 
     await transferOnce(end, end, true);
     const describeCalm = "stat -c '%i %z'";

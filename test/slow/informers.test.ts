@@ -11,6 +11,7 @@ import {
 } from '@kubernetes/client-node';
 import type { LabMember } from '../../scripts/lab/spec.ts';
 import { clusterTimeoutMs, type TestCluster, useTestCluster } from '../support/cluster.ts';
+import { elapse } from '../support/elapse.ts';
 import { eventually } from '../support/eventually.ts';
 import { findLeader, waitForRoles } from '../support/observers/member-roles.ts';
 
@@ -155,7 +156,7 @@ function startWriter(cluster: TestCluster, member: string): Writer {
     for (let turn = 0; !state.isOver; turn += 1) {
       state.isResting = state.isPaused;
       if (state.isPaused) {
-        await new Promise((resolve) => setTimeout(resolve, 20));
+        await elapse(20, 'pacing');
         continue;
       }
       const name = `followed-${turn % 5}`;
@@ -163,12 +164,12 @@ function startWriter(cluster: TestCluster, member: string): Writer {
         await writeStep(api, name, (steps.get(name) ?? 0) + 1);
         steps.set(name, (steps.get(name) ?? 0) + 1);
         state.acknowledged += 1;
-        await new Promise((resolve) => setTimeout(resolve, 20));
+        await elapse(20, 'pacing');
       } catch (error) {
         state.problem = String(error);
         turn -= 1;
         // An error may come without any wait, and a loop of such would let nothing else run.
-        await new Promise((resolve) => setTimeout(resolve, 20));
+        await elapse(20, 'pacing');
       }
     }
   };

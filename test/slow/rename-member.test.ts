@@ -2,11 +2,11 @@ import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { isTrue } from '../../src/api/conditions.ts';
 import { images, instances, members, storagePools } from '../../src/api/generated/resources.ts';
 import { renameMember } from '../../src/cli/cluster/rename.ts';
 import type { ClusterApi } from '../../src/runtime/cluster-api.ts';
+import { elapse } from '../support/elapse.ts';
 import { DaemonCluster } from '../support/members/daemon-cluster.ts';
 import { MemberProcesses } from '../support/members/member-processes.ts';
 import { waitUntilFound } from '../support/wait-until.ts';
@@ -202,7 +202,7 @@ describe('daemon: renaming a member', function () {
         const to = `after-${killAfterMs}`;
         const metadata = { annotations: { 'muster.dev/rename-to': to } };
         await clusterApi.mergePatch(members, { name: from }, { metadata }, {}, signal);
-        await sleep(killAfterMs);
+        await elapse(killAfterMs, 'fault');
         await processes.stop('n2', 'SIGKILL');
         processes.start('n2', cluster.dataDir('n2'));
         const renamed = await waitUntilFound(

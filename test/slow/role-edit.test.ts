@@ -8,6 +8,7 @@ import type { LabMember } from '../../scripts/lab/spec.ts';
 import { waitUntilServing } from '../../scripts/lab/wait-until-serving.ts';
 import { clusterTimeoutMs, useTestCluster } from '../support/cluster.ts';
 import { waitUntilDatabaseIsClosed } from '../support/consensus/wait-for-database.ts';
+import { elapse } from '../support/elapse.ts';
 import { eventually } from '../support/eventually.ts';
 import { listMembers } from '../support/observers/member-roles.ts';
 
@@ -33,9 +34,7 @@ describe('cluster: removed members that meet, and roles that are edited', functi
   it('lets them found nothing while the others are away, and sends them off when those are back', async () => {
     await Promise.all([stopMember(member(3)), stopMember(member(4))]);
     await Promise.all([cluster().lab.start(member(1)), cluster().lab.start(member(2))]);
-    await new Promise((resolve) => {
-      setTimeout(resolve, lonelyMs);
-    });
+    await elapse(lonelyMs, 'absence');
     for (const index of [1, 2]) {
       const { code } = await cluster().tryKubectl(['get', 'configmaps', '--request-timeout=3s'], {
         member: index,

@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
-import { setTimeout } from 'node:timers/promises';
 
 import { clusters, instances, networks, profiles } from '../../src/api/generated/resources.ts';
 import type { KubernetesObject } from '../../src/api/meta.ts';
@@ -9,6 +8,7 @@ import { useBrowser } from '../support/browser/use-browser.ts';
 import type { Visit } from '../support/browser/visit.ts';
 import { runMuster } from '../support/clients/run-muster.ts';
 import { useTestCluster } from '../support/cluster.ts';
+import { elapse } from '../support/elapse.ts';
 import { eventually } from '../support/eventually.ts';
 import { applyImage, buildInstance, buildList, waitUntilReady } from '../support/workloads/instances.ts';
 
@@ -242,7 +242,7 @@ describe('the web page: forms and YAML', function () {
     // As over a slow line: no dry run may follow, and be refused for the chair that is there by then.
     await visit.page.route(/\/chairs\?(?!.*(?:dryRun|resourceVersion))/, async (route) => {
       await cluster().apply(route.request().postDataJSON() as KubernetesObject); // what the form has made
-      await setTimeout(1_500);
+      await elapse(1_500, 'fault');
       await route.fulfill({ status: 201, body: await cluster().kubectl(['get', 'chair/stool', '-ojson']) });
     });
     await visit.fill('Legs', '3');

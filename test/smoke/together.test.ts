@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { mkdir } from 'node:fs/promises';
+import { readSeed } from '../../scripts/test/seed.ts';
 import { findCondition, isTrue } from '../../src/api/conditions.ts';
 import type { Instance } from '../../src/api/generated/instance.ts';
 import { instances, networkForwards, profiles, snapshots } from '../../src/api/generated/resources.ts';
@@ -14,7 +15,7 @@ import { buildObject } from '../support/plan.ts';
 import { applyImage, buildInstance, waitUntilReady } from '../support/workloads/instances.ts';
 import { applyNetwork } from '../support/workloads/networks.ts';
 
-const seed = Number(process.env['MUSTER_TEST_SEED'] ?? 1);
+const seed = readSeed();
 
 describe('smoke: features together', function () {
   this.timeout(2 * clusterTimeoutMs);

@@ -1,3 +1,6 @@
+import assert from 'node:assert/strict';
+
+import { elapse } from './elapse.ts';
 import { retry } from './retry.ts';
 
 /** Tries until the check passes; at the limit it fails with what it saw last. */
@@ -21,4 +24,19 @@ export async function waitUntilFound<T>(
   } catch (cause) {
     throw new Error(`not in ${limitMs} ms: ${what}`, { cause });
   }
+}
+
+/** Returns a value once two readings in a row, `quietMs` apart, are equal. For work that reports no end. */
+export async function waitUntilStable<T>(
+  read: () => Promise<T>,
+  quietMs: number,
+  limitMs = 60_000,
+): Promise<T> {
+  const compare = async (): Promise<T> => {
+    const before = await read();
+    await elapse(quietMs, 'absence');
+    assert.deepEqual(await read(), before);
+    return before;
+  };
+  return retry(compare, limitMs, 0);
 }

@@ -1,12 +1,13 @@
 import assert from 'node:assert/strict';
 import { readdir, stat } from 'node:fs/promises';
 import path from 'node:path';
-import { setTimeout as delay } from 'node:timers/promises';
 
 import { isConsensusError } from '../../src/consensus/consensus-error.ts';
 import { silentLogger, type Logger } from '../../src/base/logger.ts';
 import { ConsensusCluster, type ConsensusMember } from '../support/consensus/consensus-cluster.ts';
 import { mustCommit, put, textOf } from '../support/contracts/store-contract.ts';
+import { elapse } from '../support/elapse.ts';
+import { waitUntilStable } from '../support/wait-until.ts';
 
 // An answer comes after 4 s at the latest; the rest is for a busy machine.
 const answerLimit = (): AbortSignal => AbortSignal.timeout(10_000);
@@ -45,10 +46,14 @@ describe('consensus, timing', function () {
 
   it('writes nothing while nobody asks for anything', async () => {
     await Promise.all(cluster.members.map(({ consensus }) => consensus.store.readBarrier(answerLimit())));
-    await delay(500); // the last entry reaches the disks of the followers
-    const before = await Promise.all(cluster.members.map(readDatabaseFiles));
+    // The last entry may still be on its way to the followers' disks.
+    const before = await waitUntilStable(
+      () => Promise.all(cluster.members.map(readDatabaseFiles)),
+      500,
+      5_000,
+    );
     const { revision } = (await cluster.leader()).consensus.store;
-    await delay(3_000);
+    await elapse(3_000, 'absence');
     assert.deepEqual(await Promise.all(cluster.members.map(readDatabaseFiles)), before);
     assert.equal((await cluster.leader()).consensus.store.revision, revision);
   });

@@ -4,6 +4,7 @@ import { randomBytes } from 'node:crypto';
 import { copyFile, mkdir, readdir, readFile, symlink } from 'node:fs/promises';
 import path from 'node:path';
 
+import { findFreePort } from '../../../scripts/lab/find-free-port.ts';
 import { runCommand } from '../../../scripts/lab/run-command.ts';
 import {
   GitError,
@@ -19,7 +20,6 @@ import { isManifest } from '../../../src/documents/is-manifest.ts';
 import { createTestPki } from '../../support/certificates.ts';
 import { kubectlPath } from '../../support/cluster.ts';
 import { eventually } from '../../support/eventually.ts';
-import { findFreePort } from '../../support/find-free-port.ts';
 import { startGitServer, type GitServer, type TestRepository } from '../../support/servers/git-server.ts';
 import { startTinyproxy } from '../../support/servers/tinyproxy.ts';
 

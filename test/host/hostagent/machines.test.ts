@@ -4,7 +4,6 @@ import { once } from 'node:events';
 import { readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
-import { setTimeout as delay } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { readLiveLimits } from '../../../src/api/placement/live-move.ts';
 import { systemClock as clock } from '../../../src/base/clock.ts';
@@ -16,6 +15,7 @@ import { connectIn } from '../../../src/hostagent/instance/qemu/connect-in.ts';
 import { firmware } from '../../../src/hostagent/instance/qemu/hardware/board.ts';
 import { stopInstances } from '../../../src/hostagent/instance/stop-instances.ts';
 import { buildInstance, neverAborted as signal } from '../../support/build-objects.ts';
+import { elapse } from '../../support/elapse.ts';
 import {
   vmNic,
   machineLimits,
@@ -118,12 +118,12 @@ describe('host: a virtual machine', () => {
     const end = await beginCopy();
     const stop = () => here.desired({}, { isRunning: false, stopGraceMs: 2_000 });
     await stop();
-    await delay(2_000);
+    await elapse(2_000, 'expiry');
     await stop();
     assert.deepEqual([await here.readStatus(), await end()], ['paused', true]);
     await stop();
     assert.equal(await here.readStatus(), 'running');
-    await delay(2_000);
+    await elapse(2_000, 'expiry');
     await (
       await beginCopy()
     )();

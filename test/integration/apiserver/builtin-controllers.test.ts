@@ -2,6 +2,8 @@ import assert from 'node:assert/strict';
 import { ConsensusError } from '../../../src/consensus/consensus-error.ts';
 import { type TestClient, createTestClient } from '../../support/apiserver/api-client.ts';
 import { type TestApiServer, startTestApiServer } from '../../support/apiserver/api-server.ts';
+import { elapse } from '../../support/elapse.ts';
+import { waitUntil } from '../../support/wait-until.ts';
 
 const configMaps = '/api/v1/namespaces/default/configmaps';
 const definitions = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions';
@@ -22,12 +24,7 @@ describe('apiserver: controllers of the built-in kinds', () => {
   });
 
   async function eventually(path: string, want: number): Promise<void> {
-    let code = 0;
-    for (let attempt = 0; attempt < 60 && code !== want; attempt += 1) {
-      await new Promise((resolve) => setTimeout(resolve, 50));
-      ({ code } = await api.send('GET', path));
-    }
-    assert.equal(code, want, path);
+    await waitUntil(async () => assert.equal((await api.send('GET', path)).code, want, path));
   }
 
   it('lets nobody end a namespace before it is empty', async () => {
@@ -104,7 +101,7 @@ describe('apiserver: controllers of the built-in kinds', () => {
     await createOwned('child', await createOwner());
     await api.send('DELETE', `${configMaps}/owner`, { propagationPolicy: 'Orphan' });
     await eventually(`${configMaps}/owner`, 404);
-    await new Promise((resolve) => setTimeout(resolve, 300));
+    await elapse(300, 'absence');
     const { code, text } = await api.send('GET', `${configMaps}/child`);
     assert.deepEqual([code, text.includes('owner')], [200, false]);
   });

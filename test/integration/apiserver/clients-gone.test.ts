@@ -6,6 +6,7 @@ import { pino } from 'pino';
 import type { Store } from '../../../src/consensus/store/store.ts';
 import { type TestApiServer, startTestApiServer } from '../../support/apiserver/api-server.ts';
 import { eventually } from '../../support/eventually.ts';
+import { waitUntil } from '../../support/wait-until.ts';
 
 const path = '/api/v1/namespaces/default/configmaps';
 
@@ -29,10 +30,13 @@ describe('apiserver and clients that do not wait', () => {
   after(() => server.close());
   beforeEach(() => lines.splice(0));
 
+  let heldReads = 0;
+
   /** Lists wait until their client is gone, and fail then as the real store does. */
   function holdReads(store: Store): void {
     store.readBarrier = (signal) =>
       new Promise((_resolve, reject) => {
+        heldReads += 1;
         const fail = (): void => reject(new Error('the read was given up'));
         signal.addEventListener('abort', fail, { once: true });
       });
@@ -62,11 +66,12 @@ describe('apiserver and clients that do not wait', () => {
 
   it('say nothing of a connection of HTTP/1.1 that was cut', async () => {
     const { caPem: ca, certPem: cert, keyPem: key } = server.adminTls;
+    const heldBefore = heldReads;
     const asked = request(`${server.url}${path}`, { ca, cert, key, servername: 'localhost' });
     asked.on('error', () => undefined);
     asked.end();
     await once(asked, 'finish');
-    await new Promise((resolve) => setTimeout(resolve, 100));
+    await waitUntil(() => assert(heldReads > heldBefore));
     asked.destroy();
     await expectNoFuss();
   });

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { type TestClient, createTestClient } from '../../support/apiserver/api-client.ts';
 import { type TestApiServer, startTestApiServer } from '../../support/apiserver/api-server.ts';
+import { waitUntil } from '../../support/wait-until.ts';
 
 const configMaps = '/api/v1/namespaces/default/configmaps';
 const mergePatch = { 'content-type': 'application/merge-patch+json' };
@@ -123,17 +124,18 @@ describe('apiserver watches over HTTPS', () => {
 
   it('ends when its kind changes or the server stops', async () => {
     const path = '/apis/muster.dev/v1alpha1/profiles?watch=1&timeoutSeconds=60';
+    let opened = 0;
     const read = async () => {
-      for await (const event of api.watch(path, new AbortController().signal))
+      for await (const event of api.watch(path, new AbortController().signal, {}, () => (opened += 1)))
         assert.fail(JSON.stringify(event));
     };
     const first = read();
     const definition = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions/profiles.muster.dev';
-    await new Promise((resolve) => setTimeout(resolve, 30));
+    await waitUntil(() => assert.equal(opened, 1));
     await api.send('PATCH', definition, { spec: { names: { categories: ['some'] } } }, mergePatch);
     await first;
     const second = read();
-    await new Promise((resolve) => setTimeout(resolve, 30));
+    await waitUntil(() => assert.equal(opened, 2));
     await server.server.close();
     await second;
   });

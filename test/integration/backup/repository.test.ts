@@ -6,11 +6,11 @@ import path from 'node:path';
 import { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { mock } from 'node:test';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { runCommand } from '../../../scripts/lab/run-command.ts';
 import type { BackupStore, Chunks } from '../../../src/backup/backup-store.ts';
 import { openDirectoryStore } from '../../../src/backup/directory-store.ts';
 import { Repository } from '../../../src/backup/restic/repository.ts';
+import { elapse } from '../../support/elapse.ts';
 
 describe('backup: a restic repository', function () {
   this.timeout(120_000);
@@ -74,7 +74,7 @@ describe('backup: a restic repository', function () {
 
   it('opens a file after an abort without an uncaught error', async () => {
     const chunks = await store.open('one.restic', 'config', AbortSignal.abort());
-    await sleep(50);
+    await elapse(50, 'absence');
     await assert.rejects(buffer(chunks ?? assert.fail()), { name: 'AbortError' });
   });
 

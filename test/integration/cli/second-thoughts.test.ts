@@ -2,13 +2,13 @@ import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, dirname, join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { gitRepositoryLabel } from '../../../src/api/cluster/git.ts';
 import type { Operation } from '../../../src/api/generated/operation.ts';
 import { type TestClient, createTestClient } from '../../support/apiserver/api-client.ts';
 import { type TestApiServer, startTestApiServer } from '../../support/apiserver/api-server.ts';
 import { buildCondition } from '../../support/build-objects.ts';
 import { musterAs, type Muster } from '../../support/clients/muster-as.ts';
+import { elapse } from '../../support/elapse.ts';
 import { eventually } from '../../support/eventually.ts';
 
 describe('cli: commands that do more, or less, than they seem to', function () {
@@ -72,7 +72,7 @@ describe('cli: commands that do more, or less, than they seem to', function () {
       assert.equal((await api.send('POST', dirname(path), previous)).code, 201);
       await api.send('DELETE', path);
       const creating = muster(line);
-      await sleep(5_000);
+      await elapse(5_000, 'fault');
       await api.send('PATCH', path, { metadata: { finalizers: null } }, merge);
       const status = { conditions: [buildCondition('Ready')] };
       await eventually('the object is created again', 30_000, async () =>

@@ -4,7 +4,6 @@ import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { getPriority, tmpdir } from 'node:os';
 import path from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
-import { setTimeout as delay } from 'node:timers/promises';
 import { connect as connectTls } from 'node:tls';
 
 import { systemClock } from '../../../src/base/clock.ts';
@@ -19,6 +18,8 @@ import {
   type EngineCluster,
   type EngineNode,
 } from '../../support/consensus/engine-cluster.ts';
+import { elapse } from '../../support/elapse.ts';
+import { retry } from '../../support/retry.ts';
 import { startHoldingProxy, type HoldingProxy } from '../../support/servers/holding-proxy.ts';
 
 const deadline = () => AbortSignal.timeout(10_000);
@@ -120,7 +121,7 @@ describe('consensus/engine', function () {
     while (performance.now() < end) {
       const busyUntil = performance.now() + 400;
       while (performance.now() < busyUntil);
-      await delay(10);
+      await elapse(10, 'pacing');
     }
     assert.deepEqual(await leader.leader(deadline()), before);
   });
@@ -182,7 +183,7 @@ describe('consensus/engine', function () {
       });
       await (await formCluster(cluster)).exec('CREATE TABLE t(a)', [], deadline());
       for (const proxy of proxies) proxy.hold();
-      await delay(1_000);
+      await elapse(1_000, 'fault');
       for (const proxy of proxies) proxy.release();
       const { nodes } = cluster;
       await eventually(async () => {
@@ -276,16 +277,8 @@ function killHelper({ engine }: EngineNode): void {
   process.kill(engine.pid, 'SIGKILL');
 }
 
-async function eventually<T>(attempt: () => Promise<T>): Promise<T> {
-  const end = performance.now() + 15_000;
-  for (;;) {
-    try {
-      return await attempt();
-    } catch (error) {
-      if (performance.now() > end) throw error;
-      await delay(50);
-    }
-  }
+function eventually<T>(attempt: () => Promise<T>): Promise<T> {
+  return retry(attempt, 15_000, 50);
 }
 
 /** Reads a dump as SQLite itself would: the file and its write-ahead log side by side. */

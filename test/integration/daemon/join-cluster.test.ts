@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { createServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
+import { findFreePort } from '../../../scripts/lab/find-free-port.ts';
 import { ownFeatureLevels } from '../../../src/api/cluster/feature-level.ts';
 import { formatTimestamp } from '../../../src/api/formats/timestamp.ts';
 import { systemClock } from '../../../src/base/clock.ts';
 import { joinCluster } from '../../../src/membership/joining/join-cluster.ts';
 import { createPrivateKeyPem, fingerprintOf } from '../../../src/membership/pki/keys.ts';
 import { createTestPki } from '../../support/certificates.ts';
-import { findFreePort } from '../../support/find-free-port.ts';
 
 interface Reply {
   readonly code: number;

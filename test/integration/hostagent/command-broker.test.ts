@@ -4,11 +4,11 @@ import { once } from 'node:events';
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { setTimeout as delay } from 'node:timers/promises';
 import { silentLogger } from '../../../src/base/logger.ts';
 import { createCommandBroker, type CommandBroker } from '../../../src/hostagent/exec/command-broker.ts';
 import { isHostError } from '../../../src/hostagent/exec/host-error.ts';
 import { mountHangingDisk, type HangingDisk } from '../../support/disks/hanging-disk.ts';
+import { elapse } from '../../support/elapse.ts';
 import { waitUntil } from '../../support/wait-until.ts';
 
 const signal = new AbortController().signal;
@@ -20,14 +20,14 @@ function isAlive(pid: number): boolean {
 }
 
 async function untilDead(pid: number): Promise<void> {
-  for (let look = 0; look < 100 && isAlive(pid); look += 1) await delay(20);
-  assert(!isAlive(pid), `process ${pid} still runs`);
+  await waitUntil(() => assert(!isAlive(pid), `process ${pid} still runs`));
 }
 
 describe('hostagent/exec/command-broker', () => {
   let broker: CommandBroker;
   const pidFile = join(tmpdir(), `muster-broker-${process.pid}`);
   const readPid = (): number => Number(readFileSync(pidFile, 'utf8'));
+  const untilPidWritten = () => waitUntil(() => assert.match(readFileSync(pidFile, 'utf8'), /\n$/));
 
   before(() => {
     broker = createCommandBroker(silentLogger);
@@ -95,8 +95,9 @@ describe('hostagent/exec/command-broker', () => {
 
   it('kills a command that is not wanted any more', async () => {
     const aborter = new AbortController();
+    rmSync(pidFile, { force: true });
     const running = broker.run(sh(`echo $$ >${pidFile}; exec sleep 60`), aborter.signal);
-    await delay(200);
+    await untilPidWritten();
     aborter.abort(new Error('enough'));
     await assert.rejects(running, /enough/);
     await untilDead(readPid());
@@ -163,7 +164,7 @@ describe('hostagent/exec/command-broker', () => {
         { program: 'cat', args: [join(directory, 'disk', 'letter')] },
         aborter.signal,
       );
-      await delay(3_000);
+      await elapse(3_000, 'fault');
       aborter.abort(new Error('enough'));
       await assert.rejects(running, /enough/);
       disk.wake();
@@ -206,8 +207,7 @@ describe('hostagent/exec/command-broker', () => {
     `;
     rmSync(pidFile, { force: true });
     const owner = spawn(process.execPath, ['--input-type=module', '-e', script], { stdio: 'ignore' });
-    for (let look = 0; look < 200 && !existsSync(pidFile); look += 1) await delay(20);
-    await delay(50);
+    await untilPidWritten();
     const [brokerPid = 0, commandPid = 0] = readFileSync(pidFile, 'utf8').split(' ').map(Number);
     owner.kill('SIGKILL');
     await once(owner, 'exit');

@@ -16,7 +16,6 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { PassThrough, Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
-import { setTimeout as delay } from 'node:timers/promises';
 import { gzipSync } from 'node:zlib';
 import { apiError } from '../../../src/api/api-error.ts';
 import { resourceQuotas } from '../../../src/api/builtin.ts';
@@ -34,6 +33,7 @@ import { createUploads } from '../../../src/hostagent/image/uploads.ts';
 import { createJobs } from '../../../src/hostagent/jobs.ts';
 import { createImageStore, type ImageStore } from '../../../src/hostagent/image/image-store.ts';
 import { MemoryClusterApi } from '../../support/controllers/memory-cluster-api.ts';
+import { elapse } from '../../support/elapse.ts';
 import { FakeClock } from '../../support/fake-clock.ts';
 
 const signal = new AbortController().signal;
@@ -497,7 +497,7 @@ describe('hostagent/image', () => {
         const asked: number[] = [];
         async function* breakOff(): AsyncGenerator<Buffer> {
           yield bytes.subarray(0, 100);
-          await delay(20);
+          await elapse(20, 'fault');
           throw new Error('ECONNRESET');
         }
         const fetch: FetchContent = (_member, _name, wanted) => {

@@ -4,13 +4,13 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { buffer, text } from 'node:stream/consumers';
-import { setTimeout as delay } from 'node:timers/promises';
 import { gunzipSync } from 'node:zlib';
 import { silentLogger } from '../../../src/base/logger.ts';
 import { createCommandBroker, type CommandBroker } from '../../../src/hostagent/exec/command-broker.ts';
 import type { Session, SessionCommand, SessionRunner } from '../../../src/hostagent/exec/session.ts';
 import { createSessionRunner } from '../../../src/hostagent/exec/session-runner.ts';
 import { createCompressor } from '../../../src/hostagent/image/compress.ts';
+import { elapse } from '../../support/elapse.ts';
 import { waitUntil } from '../../support/wait-until.ts';
 
 const mebibyte = 1024 * 1024;
@@ -131,9 +131,9 @@ describe('hostagent/exec/session-runner', () => {
 
   it('carries any amount in little memory, at the pace of the reader', async () => {
     const session = await open(`head -c ${64 * mebibyte} /dev/zero`);
-    await delay(300);
+    await elapse(300, 'fault');
     const { rss } = process.memoryUsage();
-    await delay(200);
+    await elapse(200, 'absence');
     assert(process.memoryUsage().rss - rss < 8 * mebibyte);
     let bytes = 0;
     for await (const chunk of session.stdout) bytes += (chunk as Buffer).length;

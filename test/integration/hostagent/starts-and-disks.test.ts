@@ -2,7 +2,6 @@ import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { setTimeout as delay } from 'node:timers/promises';
 import { snapshots } from '../../../src/api/generated/resources.ts';
 import type { Snapshot } from '../../../src/api/generated/snapshot.ts';
 import { musterApiVersion as apiVersion } from '../../../src/api/meta.ts';
@@ -27,6 +26,7 @@ import {
   neverAborted as signal,
 } from '../../support/build-objects.ts';
 import { MemoryClusterApi } from '../../support/controllers/memory-cluster-api.ts';
+import { elapse } from '../../support/elapse.ts';
 import { FakeClock } from '../../support/fake-clock.ts';
 import { noTrash } from '../../support/no-trash.ts';
 
@@ -170,7 +170,7 @@ describe('hostagent: a start, and work that needs a disk at rest', () => {
       const started = member.start();
       await member.starting.begun;
       await member.snapshot();
-      await delay(20);
+      await elapse(20, 'absence');
       member.starting.end();
       await Promise.all([started, member.jobs.ended()]);
       assert.deepEqual(member.told, ['start', 'freeze', 'createSnapshot']);
@@ -210,7 +210,7 @@ describe('hostagent: a start, and work that needs a disk at rest', () => {
     const started = member.start();
     await member.starting.begun;
     await member.restore();
-    await delay(20);
+    await elapse(20, 'absence');
     member.starting.end();
     await Promise.all([started, member.jobs.ended()]);
     assert.deepEqual([member.told, (await member.restore()).reason], [['start'], 'InUse']);

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
+import { findFreePort } from '../../../scripts/lab/find-free-port.ts';
 import { secrets } from '../../../src/api/builtin.ts';
 import { instances, members, storagePools, storageVolumes } from '../../../src/api/generated/resources.ts';
 import {
@@ -9,7 +10,6 @@ import {
 } from '../../../src/membership/client/api-certificate-secret.ts';
 import { createTestPki } from '../../support/certificates.ts';
 import { eventually } from '../../support/eventually.ts';
-import { findFreePort } from '../../support/find-free-port.ts';
 import { useLxc } from '../../support/lxc/use-lxc.ts';
 
 const { signal } = new AbortController();

@@ -3,6 +3,7 @@ import { readFile, writeFile } from 'node:fs/promises';
 import { createServer } from 'node:net';
 import path from 'node:path';
 import { connect } from 'node:tls';
+import { findFreePort } from '../../../scripts/lab/find-free-port.ts';
 import { members } from '../../../src/api/generated/resources.ts';
 import { systemClock } from '../../../src/base/clock.ts';
 import { peerProtocol } from '../../../src/consensus/link/pinned-tls.ts';
@@ -10,7 +11,6 @@ import { chooseEndpoint } from '../../../src/cli/shared/choose-endpoint.ts';
 import { createClusterApi } from '../../../src/runtime/create-cluster-api.ts';
 import { readKubeconfig, readKubeconfigAccess } from '../../../src/membership/client/read-kubeconfig.ts';
 import { DaemonCluster, runMusterd } from '../../support/members/daemon-cluster.ts';
-import { findFreePort } from '../../support/find-free-port.ts';
 import { waitUntilFound } from '../../support/wait-until.ts';
 
 const { signal } = new AbortController();

@@ -3,13 +3,14 @@ import { once } from 'node:events';
 import { readdir, readFile, stat } from 'node:fs/promises';
 import { connect, createServer, type AddressInfo } from 'node:net';
 import path from 'node:path';
+import { findFreePort } from '../../../scripts/lab/find-free-port.ts';
 import { secrets } from '../../../src/api/builtin.ts';
 import { decodeJoinToken, encodeJoinToken } from '../../../src/api/formats/join-token.ts';
 import { clusters, members, storagePools } from '../../../src/api/generated/resources.ts';
 import { systemClock } from '../../../src/base/clock.ts';
 import { lookUpQuestions } from '../../../src/membership/client/approach-cluster.ts';
+import { elapse } from '../../support/elapse.ts';
 import { FakeClock } from '../../support/fake-clock.ts';
-import { findFreePort } from '../../support/find-free-port.ts';
 import { DaemonCluster, runMusterd } from '../../support/members/daemon-cluster.ts';
 import { waitUntilFound } from '../../support/wait-until.ts';
 
@@ -287,7 +288,7 @@ describe('daemon: init, token, join', function () {
     await expire('1S');
     const token = await cluster.token('n1', 'n8');
     await expire('3H');
-    await new Promise((resolve) => setTimeout(resolve, 1_100));
+    await elapse(1_100, 'expiry');
     assert.match((await cluster.join('n8', token)).stderr, /it expired at /);
     // The cluster does not know it any more.
     assert.match(

@@ -3,7 +3,6 @@ import { once } from 'node:events';
 import type { IncomingMessage } from 'node:http';
 import { Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
-import { setTimeout as delay } from 'node:timers/promises';
 import { musterProgram } from '../../../scripts/lab/musterd-program.ts';
 import { tryCommand } from '../../../scripts/lab/run-command.ts';
 import { isApiError } from '../../../src/api/api-error.ts';
@@ -25,6 +24,7 @@ import {
 import { linkEndpoint } from '../../../src/runtime/link-connection.ts';
 import { requestOnce } from '../../../src/runtime/request.ts';
 import { grant, whoAmI } from '../../support/apiserver/rights.ts';
+import { elapse } from '../../support/elapse.ts';
 import { DaemonCluster } from '../../support/members/daemon-cluster.ts';
 import { eventually } from '../../support/eventually.ts';
 import { startHostileCluster, tamperWith } from '../../support/members/link-attacks.ts';
@@ -385,7 +385,7 @@ describe('daemon: links between two clusters of one member', function () {
       greetings += 1;
       response.end(JSON.stringify({ member: 'h1', addresses: [`localhost:${greetings}`] }));
     }, /^$/);
-    await delay(1_000);
+    await elapse(1_000, 'absence');
     assert(greetings < 4, `${greetings} greetings in a second`);
     hostile.answer = () => undefined;
     const hanging = open(linkEndpoint(admin('b'), 'hostile')).list(members, {}, signal);

@@ -2,11 +2,11 @@ import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { connect, createServer } from 'node:net';
 import path from 'node:path';
+import { findFreePort } from '../../../scripts/lab/find-free-port.ts';
 import { members } from '../../../src/api/generated/resources.ts';
 import { createClusterApi } from '../../../src/runtime/create-cluster-api.ts';
 import { readKubeconfig } from '../../../src/membership/client/read-kubeconfig.ts';
 import { DaemonCluster } from '../../support/members/daemon-cluster.ts';
-import { findFreePort } from '../../support/find-free-port.ts';
 import { waitUntilFound } from '../../support/wait-until.ts';
 
 const { signal } = new AbortController();

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { X509Certificate } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
+import { findFreePort } from '../../../scripts/lab/find-free-port.ts';
 import { musterProgram } from '../../../scripts/lab/musterd-program.ts';
 import { systemClock } from '../../../src/base/clock.ts';
 import { secrets } from '../../../src/api/builtin.ts';
@@ -11,7 +12,6 @@ import { fetchToken } from '../../../src/membership/client/fetch-token.ts';
 import { fetchFingerprint } from '../../../src/membership/client/inspect-member.ts';
 import { describeDataDir } from '../../../src/membership/files/data-dir.ts';
 import { DaemonCluster, runMusterd, type CommandOutcome } from '../../support/members/daemon-cluster.ts';
-import { findFreePort } from '../../support/find-free-port.ts';
 import { waitUntilFound } from '../../support/wait-until.ts';
 
 const { signal } = new AbortController();

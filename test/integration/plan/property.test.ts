@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { readSeed } from '../../../scripts/test/seed.ts';
 import { isTrue } from '../../../src/api/conditions.ts';
 import type { Instance } from '../../../src/api/generated/instance.ts';
 import { instances, instanceSets, members as memberKind } from '../../../src/api/generated/resources.ts';
@@ -16,7 +17,7 @@ import { DisruptionObserver } from '../../support/observers/disruption-observer.
 import { listEffects, requestPlan } from '../../support/plan.ts';
 import { drawChanges, firstChanges, isRebuildBlocked } from '../../support/workloads/random-changes.ts';
 
-const seed = Number(process.env['MUSTER_TEST_SEED'] ?? 1);
+const seed = readSeed();
 const rounds = Number(process.env['MUSTER_PLAN_ROUNDS'] ?? 30);
 const kinds = listKinds([]);
 

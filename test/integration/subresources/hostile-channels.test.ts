@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { connect, type TLSSocket } from 'node:tls';
 import fc from 'fast-check';
+import { readSeed } from '../../../scripts/test/seed.ts';
 import { systemClock } from '../../../src/base/clock.ts';
 import type { InstanceDriver } from '../../../src/hostagent/instance/driver.ts';
 import { createSimSessions } from '../../../src/hostagent/instance/sim/sim-sessions.ts';
@@ -12,7 +13,7 @@ import { startTestApiServer, type TestApiServer } from '../../support/apiserver/
 import { waitUntil } from '../../support/wait-until.ts';
 
 const instances = '/apis/muster.dev/v1alpha1/namespaces/default/instances';
-const seed = Number(process.env['MUSTER_TEST_SEED'] ?? 694_179);
+const seed = readSeed();
 const mask = Buffer.from([1, 2, 3, 4]);
 
 /** A frame of a client. Its length may be a lie. */

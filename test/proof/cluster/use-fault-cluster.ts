@@ -1,9 +1,10 @@
 import assert from 'node:assert/strict';
 
+import { readSeed } from '../../../scripts/test/seed.ts';
 import { openFaultCluster, type FaultCluster } from './fault-cluster.ts';
 
-/** Another one in each run, so that many runs see much; what failed is repeated with MUSTER_TEST_SEED. */
-export const seed = Number(process.env['MUSTER_TEST_SEED'] ?? Math.floor(Math.random() * 1e6));
+/** `npm run test:faults` tries other seeds. */
+export const seed = readSeed();
 
 export const report = (line: string): void => console.log(`      ${line}`);
 

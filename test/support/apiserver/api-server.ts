@@ -9,6 +9,7 @@ import { encodeJson } from '../../../src/apiserver/schema/encode-json.ts';
 import { signClientCertificate } from '../../../src/membership/pki/certificates.ts';
 import { systemClock } from '../../../src/base/clock.ts';
 import { silentLogger } from '../../../src/base/logger.ts';
+import type { StoredEntry } from '../../../src/consensus/store/store.ts';
 import { createTestClient } from './api-client.ts';
 import { type InMemoryStore, createInMemoryStore } from '../consensus/in-memory-store.ts';
 import { type IssuedCertificate, type TestPki, createTestPki } from '../certificates.ts';
@@ -34,6 +35,9 @@ export interface TestApiServer {
   tlsFor(user: string, groups?: readonly string[]): Promise<TestTls>;
   close(): Promise<void>;
 }
+
+/** What the first server of this process has stored. Installing the kinds through the API takes a second of CPU time. */
+const installed: StoredEntry[] = [];
 
 /** A real API server over an in-memory store, with the kinds of `crds/` in place, on a free port. */
 export async function startTestApiServer(overrides: Partial<ApiServerDeps> = {}): Promise<TestApiServer> {
@@ -67,7 +71,11 @@ export async function startTestApiServer(overrides: Partial<ApiServerDeps> = {})
   const url = `https://127.0.0.1:${port}`;
   const toTls = ({ certPem, keyPem }: IssuedCertificate): TestTls => ({ caPem: pki.caPem, certPem, keyPem });
   const adminTls = toTls(admin);
-  await installDefinitions(url, adminTls);
+  // An override can change what is stored, or observe the requests.
+  const isPlain = Object.keys(overrides).length === 0;
+  if (isPlain && installed.length > 0) await copyInstalled(store);
+  else await installDefinitions(url, adminTls);
+  if (isPlain && installed.length === 0) installed.push(...store.range('').entries);
   return {
     url,
     adminTls,
@@ -88,6 +96,11 @@ export async function startTestApiServer(overrides: Partial<ApiServerDeps> = {})
       store.close();
     },
   };
+}
+
+async function copyInstalled(store: InMemoryStore): Promise<void> {
+  for (const { key, value } of installed.toSorted((a, b) => a.revision - b.revision))
+    await store.commit({ conditions: [], operations: [{ kind: 'put', key, value }] });
 }
 
 const definitionsPath = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions';

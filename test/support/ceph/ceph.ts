@@ -4,10 +4,10 @@ import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
 import { appendFile, mkdir, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { findFreePort } from '../../../scripts/lab/find-free-port.ts';
 import { runCommand } from '../../../scripts/lab/run-command.ts';
 import { claimDirectory } from '../claim-directory.ts';
 import { eventually } from '../eventually.ts';
-import { findFreePort } from '../find-free-port.ts';
 import { capsToMakeOsdPools, describeCapsInDirectory, testUsers, type Caps } from './ceph-users.ts';
 
 /** A real Ceph, as small as it can be. It is on no test host, so it loses nothing with one. */

@@ -47,7 +47,7 @@ export function writeKubeconfig(directory: string, url: string, tls: TestTls): s
 export function createClient(program: string, directory: string, fixed: readonly string[]): Kubectl {
   const binary = join(binaries, program);
   if (!existsSync(binary)) throw new Error(`${binary} is missing: "sh scripts/setup tests" fetches it`);
-  const home = { PATH: process.env['PATH'], HOME: directory };
+  const home = { PATH: process.env['PATH'], GOGC: process.env['GOGC'], HOME: directory };
   return {
     start: (args) => spawn(binary, [...fixed, ...args], { env: home }),
     run: (args, input = '', env = {}) =>

@@ -2,13 +2,13 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 
+import { findFreePort } from '../../../scripts/lab/find-free-port.ts';
 import { systemClock } from '../../../src/base/clock.ts';
 import { silentLogger, type Logger } from '../../../src/base/logger.ts';
 import type { Consensus, ConsensusTiming } from '../../../src/consensus/consensus.ts';
 import { startConsensus } from '../../../src/consensus/member-consensus.ts';
 import type { Peer } from '../../../src/consensus/membership/membership.ts';
 import { createTestPki, type IssuedCertificate, type TestPki } from '../certificates.ts';
-import { findFreePort } from '../find-free-port.ts';
 import { waitUntilFound } from '../wait-until.ts';
 import { helperPath } from './engine-cluster.ts';
 

@@ -3,6 +3,7 @@ import { mkdtemp, mkdir, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 
+import { findFreePort } from '../../../scripts/lab/find-free-port.ts';
 import { musterdProgram } from '../../../scripts/lab/musterd-program.ts';
 import { systemClock } from '../../../src/base/clock.ts';
 import { silentLogger } from '../../../src/base/logger.ts';
@@ -17,7 +18,6 @@ import { startMember, type RunningMember } from '../../../src/daemon/run/run-mem
 import { readVersion } from '../../../src/base/release-root.ts';
 import { createClusterApi, type ClusterApiConnection } from '../../../src/runtime/create-cluster-api.ts';
 import { readKubeconfig } from '../../../src/membership/client/read-kubeconfig.ts';
-import { findFreePort } from '../find-free-port.ts';
 
 export interface CommandOutcome {
   readonly code: number;

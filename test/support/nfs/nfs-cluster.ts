@@ -3,13 +3,13 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
+import { findFreePort } from '../../../scripts/lab/find-free-port.ts';
 import { musterdProgram } from '../../../scripts/lab/musterd-program.ts';
 import { findProcessesIn, sendSignal } from '../../../scripts/lab/processes.ts';
 import { runCommand } from '../../../scripts/lab/run-command.ts';
 import { describeNetwork, type LabMember } from '../../../scripts/lab/spec.ts';
 import { claimDirectory } from '../claim-directory.ts';
 import { useTestCluster, type TestCluster, type TestClusterOptions } from '../cluster.ts';
-import { findFreePort } from '../find-free-port.ts';
 import { startGanesha, type TestNfsServer } from './ganesha.ts';
 
 const leaseSeconds = 20;

@@ -1,4 +1,4 @@
-import { readdirSync, readFileSync } from 'node:fs';
+import { readdirSync, readFileSync, existsSync } from 'node:fs';
 import path from 'node:path';
 
 import { parseStartTicks } from '../../../src/hostagent/exec/process-identity.ts';
@@ -76,7 +76,9 @@ interface MachineHome extends Pick<Run, 'member' | 'name'> {
 }
 
 function listMachines(directory: string): readonly MachineHome[] {
-  const list = (dir: string): readonly string[] => attempt(() => readdirSync(dir)) ?? [];
+  // Most paths do not exist, and an exception for each, ten times a second, costs more than the check.
+  const list = (dir: string): readonly string[] =>
+    (existsSync(dir) ? attempt(() => readdirSync(dir)) : []) ?? [];
   return list(directory).flatMap((member) => {
     const dir = path.join(directory, member, 'machines');
     return list(dir).map((name) => ({ member, name, home: path.join(dir, name) }));

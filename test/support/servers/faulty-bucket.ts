@@ -5,9 +5,9 @@ import { createServer, request as send } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import path from 'node:path';
 
+import { findFreePort } from '../../../scripts/lab/find-free-port.ts';
 import { findCondaTool } from '../clients/conda-tools.ts';
 import { eventually } from '../eventually.ts';
-import { findFreePort } from '../find-free-port.ts';
 
 /** `cut` drops the connection, `full` is MinIO's refusal on a full disk, and `hold` never responds. */
 export type Verdict = 'cut' | 'full' | 'hold' | 'pass';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
+import { findFreePort } from '../../../../scripts/lab/find-free-port.ts';
 import { fetchKubeconfig, offerKubeconfig } from '../../../../src/cli/host/hand-over.ts';
-import { findFreePort } from '../../../support/find-free-port.ts';
 
 describe('cli/host: the hand-over of a kubeconfig', () => {
   it('is for who knows the key, until he has kept it, and once', async () => {

@@ -1,65 +1,58 @@
 import assert from 'node:assert/strict';
-import { hash } from 'node:crypto';
-import { globSync } from 'node:fs';
 
-import { root } from '../../../../scripts/root.ts';
-import { readDurations } from '../../../../scripts/test/durations.ts';
-import { levels, type Level } from '../../../../scripts/test/levels.ts';
-import { planRuns, type Run } from '../../../../scripts/test/plan-runs.ts';
+import type { Level } from '../../../../scripts/test/levels.ts';
+import type { Run } from '../../../../scripts/test/plan-runs.ts';
 import {
   chooseShare,
-  divideIntoShares,
+  fillBudget,
   maxShareSeconds,
-  notRotated,
+  type Candidate,
 } from '../../../../scripts/test/rotation.ts';
 
-const buildRun = (name: string, level: Partial<Level> = { isLong: true }): Run => ({
-  name,
-  level: { name: 'long', what: '', timeoutMs: 1, ...level },
-  files: [],
+const build = (name: string, given: Partial<Candidate> = {}, level: Partial<Level> = {}): Candidate => ({
+  run: { name, level: { name: 'long', what: '', timeoutMs: 1, isLong: true, ...level }, files: [] },
+  seconds: 60,
+  isChanged: false,
+  passedAt: '2026-02-01T00:00Z',
+  ...given,
 });
-const divide = (runs: readonly Run[], durations: Record<string, number>) =>
-  divideIntoShares(runs, durations).map((share) => share.map(({ name }) => name));
+const names = (runs: readonly Run[]) => runs.map(({ name }) => name);
 
 describe('scripts/test/rotation', () => {
-  it('puts each run into one share, and fills no share beyond its limit', () => {
-    const parts = { a: 0.25, b: 0.75, c: 0.5, d: 1, e: 0.5, f: 0.25 };
-    const durations = Object.entries(parts).map(([name, part]) => [name, part * maxShareSeconds] as const);
-    assert.deepEqual(
-      divide(
-        Object.keys(parts).map((name) => buildRun(name)),
-        Object.fromEntries(durations),
-      ),
-      [['d'], ['b', 'a'], ['c', 'e'], ['f']],
-    );
+  it('takes the changed runs first, then those without a pass, then the oldest', () => {
+    const candidates = [
+      build('recent'),
+      build('old', { passedAt: '2026-01-01T00:00Z' }),
+      build('never', { passedAt: undefined }),
+      build('changed', { passedAt: '2026-03-01T00:00Z', isChanged: true }),
+    ];
+    assert.deepEqual(names(fillBudget(candidates, 180, 1)), ['changed', 'never', 'old']);
+    assert.deepEqual(names(chooseShare(candidates.toReversed())), ['changed', 'never', 'old', 'recent']);
   });
 
-  for (const [why, run, seconds] of [
-    ['is not in a long level', buildRun('a', {}), 1],
-    ['needs the machine to itself', buildRun('a', { isLong: true, isTimed: true }), 1],
-    ['needs more than the set-up installs', buildRun('long/zfs.test.ts'), 1],
-    ['exceeds a share', buildRun('a'), maxShareSeconds + 1],
-    ['has no recorded duration', buildRun('a'), undefined],
-  ] as const) {
-    it(`leaves out a run that ${why}`, () => {
-      assert.deepEqual(divide([run], seconds === undefined ? {} : { [run.name]: seconds }), []);
+  it('fills each lane, and passes over a run that would end too late', () => {
+    const candidates = Object.entries({ a: 101, b: 70, c: 60, d: 50, e: 40 }).map(([name, seconds]) =>
+      build(name, { seconds }),
+    );
+    assert.deepEqual(names(fillBudget(candidates, 100, 2)), ['b', 'c', 'e']);
+  });
+
+  it('charges every lane for a run that needs the machine to itself', () => {
+    assert.deepEqual(names(fillBudget([build('a', {}, { isTimed: true }), build('b')], 100, 2)), ['a']);
+  });
+
+  it('gives the whole share to a new run', () => {
+    const added = build('new', { seconds: undefined, passedAt: undefined, isChanged: true });
+    assert.deepEqual(names(chooseShare([build('a'), added])), ['new']);
+  });
+
+  for (const [why, candidate] of [
+    ['needs the machine to itself', build('a', {}, { isTimed: true })],
+    ['needs more than the setup installs', build('long/zfs.test.ts')],
+    ['exceeds a share', build('a', { seconds: maxShareSeconds + 1 })],
+  ] as const)
+    it(`leaves a run that ${why} to test:long`, () => {
+      assert.deepEqual(chooseShare([candidate]), []);
+      assert.deepEqual(fillBudget([candidate], 3_600, 2), [candidate.run]);
     });
-  }
-
-  it('reaches every share, and no other, over many commits', () => {
-    const commits = Array.from({ length: 500 }, (_, index) => hash('sha1', String(index)));
-    const chosen = new Set(commits.map((commit) => chooseShare(commit, 30)));
-    assert.deepEqual(chosen, new Set(Array.from({ length: 30 }, (_, index) => index)));
-  });
-
-  it('has no duration or exception for a run that is gone', () => {
-    const names = new Set(
-      planRuns(levels, globSync('test/**/*.test.ts', { cwd: root })).map(({ name }) => name),
-    );
-    const listed = [...Object.keys(readDurations()), ...Object.keys(notRotated)];
-    assert.deepEqual(
-      listed.filter((name) => !names.has(name)),
-      [],
-    );
-  });
 });

@@ -7,6 +7,7 @@ import { buildControl, buildData, controlTypes } from '../../../../../src/apiser
 import { headerDictionary } from '../../../../../src/apiserver/channels/spdy/header-dictionary.ts';
 import { SpdyConnection } from '../../../../../src/apiserver/channels/spdy/spdy-connection.ts';
 import type { SpdyStream } from '../../../../../src/apiserver/channels/spdy/spdy-stream.ts';
+import { elapse } from '../../../../support/elapse.ts';
 import { FakeClock } from '../../../../support/fake-clock.ts';
 import { waitUntil } from '../../../../support/wait-until.ts';
 
@@ -64,7 +65,8 @@ describe('apiserver/channels/spdy/spdy-connection', () => {
     client.write(frame);
     const [stream] = streams;
     assert.ok(stream);
-    await new Promise((resolve) => setTimeout(resolve, 40));
+    await waitUntil(() => assert.ok(stream.readableLength > 0));
+    await elapse(40, 'absence');
     assert.ok(stream.readableLength > 0 && stream.readableLength < 200_000, `${stream.readableLength}`);
     // Nothing is read any more: it is found out by asking.
     client.destroy();

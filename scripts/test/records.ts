@@ -1,0 +1,37 @@
+// What earlier runs have shown. The files in test/ are checked in, so that a fresh clone schedules by them.
+import { hash } from 'node:crypto';
+import { readFileSync } from 'node:fs';
+import path from 'node:path';
+
+import { isJsonObject } from '../../src/base/json-object.ts';
+import { root } from '../root.ts';
+import type { Run } from './plan-runs.ts';
+import { openRecordFile } from './record-file.ts';
+
+export interface LastPass {
+  /** In UTC, as ISO 8601. Absent if no pass is on record. */
+  readonly at?: string;
+  /** The `digestFiles` of the run when this entry was written. */
+  readonly files: string;
+}
+
+/** Seconds, measured beside other runs on two CPUs. */
+export const durations = openRecordFile<number>('test/durations.json', Number.isFinite);
+
+export const lastPasses = openRecordFile<LastPass>(
+  'test/last-passes.json',
+  (pass) => isJsonObject(pass) && typeof pass['files'] === 'string' && typeof (pass['at'] ?? '') === 'string',
+);
+
+/** The seed of each run whose last attempt in this checkout failed. */
+export const failures = openRecordFile<number>('build/failed-runs.json', Number.isInteger);
+
+/** Covers the run's test files, and the files in `test/guest/` that hold their cases. */
+export function digestFiles({ files }: Run): string {
+  const read = (file: string): string => readFileSync(path.join(root, file), 'utf8');
+  const own = files.map(read).join('');
+  const inGuest = Array.from(own.matchAll(/describeInGuest\(\s*'([\w-]+)'/g), ([, name = '']) =>
+    read(`test/guest/${name}.ts`),
+  );
+  return hash('sha256', own + inGuest.join('')).slice(0, 12);
+}

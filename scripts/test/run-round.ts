@@ -1,0 +1,62 @@
+import { availableParallelism } from 'node:os';
+
+import type { PassedRuns } from './passed-runs.ts';
+import type { Run } from './plan-runs.ts';
+import type { TestOptions } from './read-options.ts';
+import { digestFiles, durations, failures, lastPasses } from './records.ts';
+import { runByWeight } from './run-by-weight.ts';
+import { runMocha, type Interruption, type Outcome } from './run-mocha.ts';
+import { weigh, weightPerCpu } from './weights.ts';
+
+export interface Round {
+  readonly options: TestOptions;
+  readonly interruption: Interruption;
+  readonly seedOf: (run: Run) => number;
+  readonly passedRuns: PassedRuns | undefined;
+}
+
+/** Runs each run once, and prints and records its outcome. A failure is never retried, because it may be a race in the product. */
+export async function runRound(runs: readonly Run[], round: Round): Promise<ReadonlyMap<Run, Outcome>> {
+  const { options, interruption } = round;
+  const outcomes = new Map<Run, Outcome>();
+  async function start(run: Run): Promise<void> {
+    if (interruption.stop.aborted) return;
+    const { seconds, ...outcome } = await runAndRecord(run, round);
+    outcomes.set(run, outcome);
+    const end = `${run.name} took ${seconds.toFixed(1)} s (${outcomes.size} of ${runs.length})`;
+    // All at once, so that the output of one run stays together.
+    console.log(`\n${run.name}: ${run.level.what}\n${outcome.output.trimEnd()}\n${end}`);
+  }
+  const capacity = { weight: weightPerCpu * availableParallelism(), lanes: options.lanes };
+  await runByWeight(
+    runs.filter(({ level }) => !level.isTimed),
+    weigh,
+    capacity,
+    start,
+  );
+  for (const run of runs.filter(({ level }) => level.isTimed)) await start(run);
+  return outcomes;
+}
+
+async function runAndRecord(run: Run, round: Round): Promise<Outcome & { readonly seconds: number }> {
+  const { options, interruption, passedRuns } = round;
+  const { name, level } = run;
+  const seed = round.seedOf(run);
+  const recordedSeconds = durations.read()[name];
+  // Read first, because a file may be edited while it runs.
+  const files = level.isLong ? digestFiles(run) : undefined;
+  console.log(`test: started ${name}`);
+  const startedMs = performance.now();
+  const outcome = await runMocha(run, { seed, recordedSeconds }, interruption);
+  const seconds = (performance.now() - startedMs) / 1000;
+  const hasPassed = outcome.failed === 0;
+  failures.set(name, hasPassed ? undefined : seed);
+  if (level.isLong) await passedRuns?.record(name, hasPassed ? outcome.passed : undefined);
+  if (hasPassed && options.record) durations.set(name, Math.ceil(seconds));
+  // A record changes the share, and `test:full` has to take the same one when it is repeated.
+  if (hasPassed && files !== undefined && (options.suite !== 'full' || options.record)) {
+    lastPasses.set(name, { at: `${new Date().toISOString().slice(0, 16)}Z`, files });
+    if (recordedSeconds === undefined) durations.set(name, Math.ceil(seconds));
+  }
+  return { ...outcome, seconds };
+}

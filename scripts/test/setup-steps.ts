@@ -1,0 +1,16 @@
+import type { Run } from './plan-runs.ts';
+import type { TestOptions } from './read-options.ts';
+import { needsZfs, notInCi } from './rotation.ts';
+
+/** Returns the scripts in `scripts/`, with their arguments, that install what the runs need. */
+export function listSetupSteps(
+  suite: TestOptions['suite'],
+  runs: readonly Run[],
+): readonly (readonly string[])[] {
+  const extents = runs.map(({ level }) => level.setup ?? 'long');
+  const largest = (['long', 'tests'] as const).find((extent) => extents.includes(extent)) ?? 'basic';
+  const steps = [['setup', largest]];
+  if (suite === 'long') steps.push(['install-conda-tools']);
+  if (runs.some(({ name }) => notInCi[name] === needsZfs)) steps.push(['build-zfs']);
+  return steps;
+}

@@ -1,0 +1,35 @@
+import type { Run } from './plan-runs.ts';
+
+/** The weight that one CPU takes. It exceeds 100, because runs are seldom busy at the same moment. */
+export const weightPerCpu = 125;
+
+/** The share of one CPU, in percent, that a run uses on average with all its daemons and guests. By run, or else by level. */
+export const weights: Readonly<Record<string, number>> = {
+  unit: 100,
+  conformance: 80,
+  simulated: 80,
+  'main-job': 80,
+  fuzz: 100,
+  histories: 100,
+  browser: 100,
+  proof: 90,
+  timing: 100,
+  hostile: 100,
+  host: 60,
+  cluster: 60,
+  'cluster/stored-formats.test.ts': 90,
+  integration: 70,
+  'integration/consensus': 40,
+  'integration/daemon': 60,
+  'integration/membership': 60,
+  smoke: 70,
+  'smoke/cloud.test.ts': 110,
+  'smoke/failover.test.ts': 40,
+  'smoke/guest.test.ts': 100,
+  slow: 80,
+  long: 100,
+};
+
+export function weigh({ name, level }: Run): number {
+  return weights[name] ?? weights[level.name] ?? 100;
+}
