@@ -10,7 +10,7 @@ import { kubeconfigPath } from './kubeconfig.ts';
 
 const simulationNote = [
   'This cluster is simulated. The store, API, controllers and web page are real, but the instances run no programs.',
-  'See docs/how-to/try-manifests.md.',
+  '"build/bin/muster ui" opens the page, and docs/how-to/try-manifests.md lists what differs.',
   '',
 ];
 

@@ -11,6 +11,7 @@ import type { InstanceDriver } from '../hostagent/instance/driver.ts';
 import type { EventRecorder } from '../runtime/record-event.ts';
 import { forwardRequest, type ServingDeps } from './forward-request.ts';
 import type { UsageReader } from './read-usage.ts';
+import { refuseSimulated } from './refuse-simulated.ts';
 import { serveFiles } from './serve-files.ts';
 import { serveLog } from './serve-log.ts';
 import { serveRsync, type RsyncDeps } from './serve-rsync.ts';
@@ -57,6 +58,7 @@ export function createInstanceSubresources(deps: InstanceSubresourcesDeps): read
     'FileAccess',
     'access files',
     within(capacity, (asked, driver) => {
+      refuseSimulated(asked);
       if (asked.query.has('sftp')) return serveSftp(asked, driver, deps.clock);
       if (!asked.query.has('rsync')) return serveFiles(asked, driver);
       const { host, clusterApi } = deps.find() ?? {};

@@ -10,11 +10,11 @@ import { asUpgrade, type UpgradeResponse } from '../apiserver/http/upgrade.ts';
 import type { SubresourceRequest } from '../apiserver/subresources/streamed-subresource.ts';
 import type { Clock } from '../base/clock.ts';
 import { createDeadline } from '../base/deadline.ts';
-import { isIsolated } from '../base/isolation.ts';
 import type { Session } from '../hostagent/exec/session.ts';
 import type { InstanceDriver, InstanceProgram } from '../hostagent/instance/driver.ts';
 import { openInstance } from './open-instance.ts';
 import { readId } from './read-id.ts';
+import { refuseSimulated } from './refuse-simulated.ts';
 import type { SessionSlots } from './session-slots.ts';
 import { ShellRegistry } from './shell-registry.ts';
 
@@ -201,11 +201,4 @@ function readVariable(text: string): readonly [string, string] {
   const [, name, value] = /^([^=\0]+)=([^\0]*)$/s.exec(text) ?? [];
   if (name !== undefined && value !== undefined) return [name, value];
   throw apiError('BadRequest', `env must be NAME=VALUE, not "${text}"`);
-}
-
-function refuseSimulated({ object }: SubresourceRequest): void {
-  if (!isIsolated()) return;
-  const { metadata } = object as unknown as Instance; // the Instance was validated when stored
-  const cause = `instance ${metadata.name} is simulated, so it has no programs, files, console or ports`;
-  throw apiError('BadRequest', `${cause}; real instances need "npm start -- --real" with root's privileges`);
 }

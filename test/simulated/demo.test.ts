@@ -71,11 +71,13 @@ describe('simulated: the demo', function () {
     assert.equal((await npm('start -- --real --detach')).code, 2);
   });
 
-  it('says why exec cannot work', async () => {
+  it('says why exec and file transfers cannot work', async () => {
     await assert.rejects(kubectl('exec hello -- true'), /instance hello is simulated/);
-    const { code, stderr } = await tryMuster({ kubectlEnv: env }, ['exec', 'hello', '--', 'true']);
-    assert.match(stderr, /instance hello is simulated/);
-    assert.notEqual(code, 0);
+    for (const line of ['exec hello -- true', 'file pull hello/etc/hostname -']) {
+      const { code, stderr } = await tryMuster({ kubectlEnv: env }, line.split(' '));
+      assert.match(stderr, /instance hello is simulated/);
+      assert.notEqual(code, 0);
+    }
   });
 
   it('starts instances whose images, pools and networks exist only elsewhere', async () => {
