@@ -14,7 +14,7 @@ export interface Candidate {
   readonly passedAt: string | undefined;
 }
 
-const needsConda = 'needs micromamba, which Debian does not have';
+export const needsConda = 'needs micromamba, which Debian does not have';
 const needsDownload = 'installs a Debian system or image of its own, which takes minutes the first time';
 export const needsZfs = 'needs the ZFS module, which takes too long to compile';
 

@@ -50,7 +50,7 @@ async function runAndRecord(run: Run, round: Round): Promise<Outcome & { readonl
   const outcome = await runMocha(run, { seed, recordedSeconds }, interruption);
   const seconds = (performance.now() - startedMs) / 1000;
   const hasPassed = outcome.failed === 0;
-  failures.set(name, hasPassed ? undefined : seed);
+  if (!interruption.stop.aborted) failures.set(name, hasPassed ? undefined : seed);
   if (level.isLong) await passedRuns?.record(name, hasPassed ? outcome.passed : undefined);
   if (hasPassed && options.record) durations.set(name, Math.ceil(seconds));
   // A record changes the share, and `test:full` has to take the same one when it is repeated.

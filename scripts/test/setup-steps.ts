@@ -1,6 +1,6 @@
 import type { Run } from './plan-runs.ts';
 import type { TestOptions } from './read-options.ts';
-import { needsZfs, notInCi } from './rotation.ts';
+import { needsConda, needsZfs, notInCi } from './rotation.ts';
 
 /** Returns the scripts in `scripts/`, with their arguments, that install what the runs need. */
 export function listSetupSteps(
@@ -10,7 +10,8 @@ export function listSetupSteps(
   const extents = runs.map(({ level }) => level.setup ?? 'long');
   const largest = (['long', 'tests'] as const).find((extent) => extents.includes(extent)) ?? 'basic';
   const steps = [['setup', largest]];
-  if (suite === 'long') steps.push(['install-conda-tools']);
-  if (runs.some(({ name }) => notInCi[name] === needsZfs)) steps.push(['build-zfs']);
+  const needs = runs.map(({ name }) => notInCi[name]);
+  if (suite === 'long' || needs.includes(needsConda)) steps.push(['install-conda-tools']);
+  if (needs.includes(needsZfs)) steps.push(['build-zfs']);
   return steps;
 }

@@ -7,12 +7,15 @@ import { root } from '../../../scripts/root.ts';
 const opensConnections = [
   /^import (?!type)[^;]*\b(?:connect|createConnection|request|get)\b[^;]* from 'node:(?:net|tls|https?|http2)'/m,
   /^import (?!type)[^;]* from '(?:node:(?:dns|dns\/promises|dgram|child_process)|undici|s3mini)'/m,
-  /\bnew WebSocket\(|import\('acme-client'\)|globalThis\.fetch|await fetch\(/,
+  /\bnew WebSocket\(|import\('acme-client'\)|globalThis\.fetch|(?:await|return|=) fetch\(/,
+  /^import (?:\* as )?\w+ from 'node:(?:net|tls|https?|http2)'/m,
+  /\.listen\(\{? ?(?:host|port)\b/,
 ];
 
 /** Why a file that can reach out needs no `refuseIfIsolated`. */
 const exempt = {
   'reaches only members, or sockets and helpers of this member': [
+    'apiserver/api-server.ts',
     'consensus/engine/engine.ts',
     'consensus/engine/helper-command.ts',
     'consensus/engine/wire/connection.ts',
@@ -40,7 +43,7 @@ const exempt = {
 };
 
 describe('base/isolation', () => {
-  it('guards every file of the daemon that can connect, resolve a name or start a program', () => {
+  it('guards every file of the daemon that can connect, listen on a port, resolve a name or start a program', () => {
     const cwd = path.join(root, 'src');
     const unguarded = globSync('**/*.ts', { cwd, exclude: ['cli/**'] }).filter((file) => {
       const text = readFileSync(path.join(cwd, file), 'utf8');
