@@ -53,10 +53,7 @@ export function createDemoLab(): Lab {
     directory: prepareMembersDirectory(isSimulated),
     subnet: 1,
     loopbackPort: isSimulated ? Number(readFileSync(simulationFile, 'utf8')) : undefined,
-    runArguments: (member) => [
-      ...(isSimulated ? ['--drivers', 'isolated'] : []),
-      ...(member.name === 'n1' ? ['--manifests', manifestsLink] : []),
-    ],
+    runArguments: (member) => (member.name === 'n1' ? ['--manifests', manifestsLink] : []),
   });
 }
 

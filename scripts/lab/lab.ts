@@ -62,7 +62,7 @@ export function createLab(options: LabOptions): Lab {
   const lxcfsDirectory = path.join(spec.directory, 'lxcfs');
   const member = (index: number) => describeMember(spec, index);
   const start = (one: LabMember) =>
-    startMember(one, options.runArguments?.(one) ?? [], options.runtime?.(one));
+    startMember(one, [...chooseDrivers(one), ...(options.runArguments?.(one) ?? [])], options.runtime?.(one));
   const run: RunMusterd = (one, args) => runMusterd(one, args, { program: options.runtime?.(one)?.program });
 
   async function listMembers(): Promise<LabMember[]> {
@@ -143,6 +143,11 @@ export function createLab(options: LabOptions): Lab {
 
 type RunMusterd = (member: LabMember, args: readonly string[]) => Promise<string>;
 
+/** Real drivers would change this machine's own network, and `init` and `join` would require root for them. */
+function chooseDrivers({ isOnLoopback }: LabMember): readonly string[] {
+  return isOnLoopback === true ? ['--drivers', 'isolated'] : [];
+}
+
 async function initialize(run: RunMusterd, member: LabMember): Promise<void> {
   await run(member, [
     'init',
@@ -153,6 +158,7 @@ async function initialize(run: RunMusterd, member: LabMember): Promise<void> {
     '--address',
     member.address,
     '--no-run',
+    ...chooseDrivers(member),
   ]);
 }
 
@@ -168,5 +174,6 @@ async function join(run: RunMusterd, first: LabMember, joiner: LabMember): Promi
     '--token',
     token.trim(),
     '--no-run',
+    ...chooseDrivers(joiner),
   ]);
 }

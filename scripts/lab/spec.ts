@@ -10,7 +10,7 @@ export interface LabSpec {
   readonly directory: string;
   /** Third octet of the lab's own subnet, which is 10.77.x.0/24 in the first checkout of a machine. */
   readonly subnet: number;
-  /** Runs member N at this port of 127.0.0.N instead. That needs no privileges, and suits only simulated drivers. */
+  /** Runs member N at this port of 127.0.0.N instead, with simulated instances. That needs no privileges. */
   readonly loopbackPort?: number | undefined;
 }
 
