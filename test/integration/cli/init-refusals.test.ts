@@ -4,11 +4,11 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer, type AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { encodeJoinToken } from '../../../../src/api/formats/join-token.ts';
-import { initHost, planHeldMember } from '../../../../src/cli/init/init.ts';
-import { joinHost } from '../../../../src/cli/join.ts';
-import { carryOut } from '../../../../src/cli/init/carry-out.ts';
-import { initMember } from '../../../../src/daemon/commands/init.ts';
+import { encodeJoinToken } from '../../../src/api/formats/join-token.ts';
+import { initHost, planHeldMember } from '../../../src/cli/init/init.ts';
+import { joinHost } from '../../../src/cli/join.ts';
+import { carryOut } from '../../../src/cli/init/carry-out.ts';
+import { initMember } from '../../../src/daemon/commands/init.ts';
 
 const nobody = 65_534;
 
