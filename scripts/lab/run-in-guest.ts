@@ -33,8 +33,9 @@ const caseLimitMs = 15 * 60_000;
 const endsWithParent = ['--pdeathsig', 'KILL'];
 const modules = ['virtio_pci', 'virtio_blk', 'virtiofs', 'overlay', 'crc32c_generic', 'ext4'];
 // With the same addresses in every process, QEMU translates a program once and not at each of its starts.
+// QEMU does not see virtiofsd's writes to the guest's memory. Unless the guest clears a page first, QEMU may run its former code.
 const kernelFlags =
-  'console=ttyS0 quiet panic=-1 no_timer_check apparmor=0 mitigations=off norandmaps init_on_alloc=0 cryptomgr.notests';
+  'console=ttyS0 quiet panic=-1 no_timer_check apparmor=0 mitigations=off norandmaps init_on_alloc=1 cryptomgr.notests';
 
 /** Runs the cases as root under Debian's own kernel, with this machine's programs. Answers whether some ran and all passed. */
 export async function runInGuest(run: GuestRun, signal: AbortSignal): Promise<boolean> {
