@@ -1,4 +1,4 @@
-// Installs the Debian systems that `npm run test:full` boots or enters into build/debian/, unless they are there. A step of `scripts/setup long`.
+// Installs the Debian systems that `npm run test:full` boots or enters into build/debian/, unless they are there. A step of `scripts/setup full`.
 import { ensureHostLayers } from '../test/support/bare-hosts/host-layers.ts';
 import { ensureIncusTree } from './lab/debian-tree.ts';
 import { ensureCompiler } from './package/build-programs.ts';

@@ -18,8 +18,8 @@ export interface Level {
   readonly isLong?: boolean;
   /** Creates no namespace, mount or container, and works as any user. */
   readonly isUnprivileged?: boolean;
-  /** The argument of `scripts/setup` that installs what it needs; by default `long`. */
-  readonly setup?: 'basic' | 'tests';
+  /** The argument of `scripts/setup` that installs what it needs; by default `full`. */
+  readonly setup?: 'basic' | 'long' | 'tests';
   /** Directories whose lines have to be covered: where a wrong decision costs data. */
   readonly covered?: readonly string[];
 }
@@ -101,6 +101,7 @@ export const levels: readonly Level[] = [
   {
     name: 'long',
     what: 'bare systems, real guests, many kills',
+    setup: 'long',
     timeoutMs: 240_000,
     hasFilesApart: true,
     isLong: true,

@@ -7,8 +7,8 @@ export function listSetupSteps(
   suite: TestOptions['suite'],
   runs: readonly Run[],
 ): readonly (readonly string[])[] {
-  const extents = runs.map(({ level }) => level.setup ?? 'long');
-  const largest = (['long', 'tests'] as const).find((extent) => extents.includes(extent)) ?? 'basic';
+  const extents = runs.map(({ level }) => level.setup ?? 'full');
+  const largest = (['long', 'full', 'tests'] as const).find((extent) => extents.includes(extent)) ?? 'basic';
   const steps = [['setup', largest]];
   const needs = runs.map(({ name }) => notInCi[name]);
   if (suite === 'long' || needs.includes(needsConda)) steps.push(['install-conda-tools']);
