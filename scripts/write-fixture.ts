@@ -1,4 +1,4 @@
-// write-fixture.ts CHECKOUT [backup] [export] [cluster-backup] [nfs] [trash]: see test/fixtures/releases/README.md.
+// write-fixture.ts CHECKOUT [backup] [export] [cluster-backup] [nfs] [trash] [settings]: see test/fixtures/releases/README.md.
 import { existsSync } from 'node:fs';
 import { cp, mkdir, rm, symlink } from 'node:fs/promises';
 import path from 'node:path';
@@ -33,6 +33,18 @@ const formats: Readonly<Record<string, string>> = {
     muster volume snapshot local erased first
     kubectl delete storagevolume erased
     kubectl wait --for=condition=Ready trashitems --all`,
+  settings: `
+    muster config set web limits.memory=96MiB
+    muster snapshot web tuned
+    muster config unset web limits.memory
+    muster launch --no-start tiny worker </dev/null
+    kubectl patch instance worker --type merge -p '{"spec":{"boot":{"after":["web"]}}}'
+    grant='"instances":["default/web"],"instanceUID":"'$(kubectl get instance web -o jsonpath={.metadata.uid})'"'
+    kubectl patch network shopnet --type merge -p '{"spec":{"grants":[{'$grant',"routes":["10.202.0.0/24"]}]}}'
+    kubectl patch cluster cluster --type merge \\
+      -p '{"spec":{"tunnelEncryption":"wireguard","hostAccess":[{'$grant',"nesting":true}]}}'
+    kubectl wait --for=jsonpath={.status.wireGuardKey} member/n1 --timeout=60s
+    kubectl get cluster/cluster member/n1 network/shopnet instance/worker snapshot/web.tuned -o json >out/settings.json`,
 };
 
 // The image has only links to BusyBox. The binary is added to the disk for as long as the instance runs.
