@@ -708,6 +708,42 @@ spec:
                       description: >-
                         Allows the upgrade of a single-member cluster, which stops its instances and API. Default false.
                       type: boolean
+                upgradeHold:
+                  description: >-
+                    After an upgrade of Muster, the cluster holds its feature level, so that the previous release can be installed
+                    again. This sets when the hold ends, which cannot be undone.
+                  type: object
+                  properties:
+                    hours:
+                      description: >-
+                        The hold ends once every member has run the new release for this long, and all are online. 0 does not hold
+                        the level, and -1 holds it until finish is set. Default 168, a week.
+                      type: integer
+                      format: int32
+                      minimum: -1
+                      maximum: 87600
+                    finish:
+                      description: >-
+                        Ends the hold as soon as every member is online with the new release. It has no effect on later upgrades.
+                      type: object
+                      required: [level]
+                      properties:
+                        level:
+                          description: The level to rise to, from status.upgradeHold.level.
+                          type: integer
+                          format: int32
+                          minimum: 1
+                        withoutMembers:
+                          description: >-
+                            Members that are not waited for while they are offline. One that returns with the previous release is
+                            Blocked until it is upgraded.
+                          type: array
+                          maxItems: 1000
+                          items:
+                            description: The name of a member.
+                            type: string
+                            minLength: 1
+                            maxLength: 63
                 oidc:
                   description: >-
                     An OpenID Connect provider whose ID tokens authenticate users, in addition to client certificates and
@@ -862,6 +898,10 @@ spec:
               description: What the cluster's controllers and members report.
               type: object
               default: {}
+              # A leader of 0.4.0 knows no hold, but enforces this rule on its own writes.
+              x-kubernetes-validations:
+                - rule: '!has(self.upgradeHold) || !has(self.featureLevel) || self.featureLevel < self.upgradeHold.level'
+                  message: the feature level is held until the upgrade is finished
               properties:
                 observedGeneration:
                   description: >-
@@ -876,8 +916,8 @@ spec:
                   type: string
                 featureLevel:
                   description: >-
-                    The feature level that all members support, which increases with releases. It is raised when the last live
-                    member has been upgraded, and never decreases.
+                    The feature level that all members support, which increases with releases. It rises when an upgrade is
+                    finished (see spec.upgradeHold), and never decreases.
                   type: integer
                   format: int32
                 leader:
@@ -1020,7 +1060,31 @@ spec:
                       description: The members that have been upgraded.
                       type: array
                       items:
-                        description: The name of a monitor.
+                        description: The name of a member.
+                        type: string
+                upgradeHold:
+                  description: >-
+                    Present while a member supports a higher feature level than the cluster's. A leader of 0.4.0 neither updates nor
+                    removes it.
+                  type: object
+                  required: [level]
+                  properties:
+                    level:
+                      description: The feature level of the new release.
+                      type: integer
+                      format: int32
+                    until:
+                      description: When the hold ends by itself. Absent until every member is upgraded, or if the hold is unlimited.
+                      type: string
+                      format: date-time
+                    message:
+                      description: What the end of the hold waits for.
+                      type: string
+                    waiting:
+                      description: The fixes and features that need the new level.
+                      type: array
+                      items:
+                        description: A summary.
                         type: string
                 wireGuardPeers:
                   description: The members' WireGuard tunnels; absent without spec.tunnelEncryption.

@@ -310,18 +310,22 @@ spec:
                   type: string
                 featureLevels:
                   description: >-
-                    The feature levels that its release supports, which increase with releases. The cluster works at the level of
-                    its oldest live member.
+                    The feature levels that its release supports, which increase with releases. The cluster's level is at most that of
+                    its oldest member.
                   type: object
                   properties:
                     newest:
-                      description: The highest supported level.
+                      description: The highest supported level. A level above 5 appears once a member of 0.5.0 or later has led the cluster.
                       type: integer
                       format: int32
                     oldest:
                       description: The lowest supported level.
                       type: integer
                       format: int32
+                    since:
+                      description: When it began to run a release with the newest level. Present while the cluster is below that level.
+                      type: string
+                      format: date-time
                 virtualMachines:
                   description: >-
                     How it runs virtual machines: with kvm, or with much slower emulation (tcg). Absent if QEMU is not installed.

@@ -70,7 +70,7 @@ function listWords({ commands, options }: Command): readonly string[] {
   return [...commands.flatMap((one) => [one.name(), ...one.aliases()]), ...flags].toSorted();
 }
 
-function describeFields({ spec: { names, versions } }: Definition): readonly Entry[] {
+export function describeFields({ spec: { names, versions } }: Definition): readonly Entry[] {
   return [
     [`names of ${names.kind}`, [names.plural, ...(names.shortNames ?? [])]],
     ...versions.map(({ name, schema }): Entry => [

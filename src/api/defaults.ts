@@ -22,6 +22,7 @@ type PlainSettings = Omit<
   | 'shutdown'
   | 'trash'
   | 'upgrade'
+  | 'upgradeHold'
   | 'virtualAddress'
 >;
 

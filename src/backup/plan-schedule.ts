@@ -1,3 +1,4 @@
+import { lacksFeature } from '../api/cluster/features.ts';
 import { findCondition, type ConditionText } from '../api/conditions.ts';
 import { humanizeBytes } from '../api/formats/quantity.ts';
 import { findDueMs, parseSchedule } from '../api/formats/schedule.ts';
@@ -34,9 +35,9 @@ export function planSchedule(stored: BackupSchedule, id: string, nowMs: number):
  */
 export function chooseFormat(
   { spec, status }: BackupSchedule,
-  featureLevel = 4,
+  featureLevel?: number,
 ): BackupScheduleStatus['format'] {
-  if (featureLevel < 4) return undefined;
+  if (lacksFeature({ featureLevel }, 'incrementalBackups')) return undefined;
   return (
     spec.format ??
     status?.format ??

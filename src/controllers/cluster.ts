@@ -17,6 +17,7 @@ import { differsIn } from '../runtime/what-changed.ts';
 import { notifiedKeys, periodicKeys } from '../runtime/key-stream.ts';
 import { createController, type Controller, type ControllerTools } from './controller.ts';
 import { isOtherHost } from './views/bookkeeping.ts';
+import { silentMs } from './views/database-view.ts';
 import { onChange } from './views/wakers.ts';
 import type { World } from './views/world.ts';
 
@@ -34,12 +35,22 @@ const isOtherEndpoint = differsIn((network: Network) => listGivenEndpoints([netw
 
 export function createClusterController(
   { informers, database }: World,
-  { clusterId, authority }: { readonly clusterId: string; readonly authority: AuthorityControl },
+  {
+    clusterId,
+    authority,
+    leaderLevel,
+  }: Pick<ClusterDeps, 'clusterId' | 'leaderLevel'> & { readonly authority: AuthorityControl },
   tools: ControllerTools,
 ): Controller {
   const { clusters, members, networks } = informers;
   const deps: ClusterDeps = {
     clusterId,
+    leaderLevel,
+    leadingSinceMs: tools.clock.now(),
+    isHeard(member) {
+      const { isHeard, ms } = database.silenceOf(member);
+      return isHeard && ms < silentMs;
+    },
     nowMs: () => tools.clock.now(),
     exchange: () => authority.exchange(),
     memberNames: () => authority.memberNames(),
@@ -51,7 +62,10 @@ export function createClusterController(
       database.nodes()?.map(({ name, role, isLeader }) => ({ name, isLeader, isVoter: role === 'voter' })),
   };
   // The database emits no events, so it is polled. Most polls find no change.
-  const isOutdated = ({ status }: Cluster): boolean => {
+  const isOutdated = ({ spec, status }: Cluster): boolean => {
+    // The end of a hold may be waiting for a heartbeat.
+    if (status?.upgradeHold !== undefined && spec?.upgradeHold?.finish?.level === status.upgradeHold.level)
+      return true;
     const nodes = deps.nodes();
     if (nodes === undefined) return false;
     const leader = nodes.find(({ isLeader }) => isLeader)?.name;

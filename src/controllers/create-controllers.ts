@@ -79,6 +79,8 @@ export interface ControllersDeps {
   readonly ovnSigner: OvnSigner;
   /** The member that runs the controllers. */
   readonly memberName: string;
+  /** The newest feature level of that member's release. */
+  readonly leaderLevel: number;
   /** Whether this member has known no earlier leader since it started, as after a power cut of all hosts. */
   readonly isColdStart?: boolean;
   readonly clock: Clock;
@@ -114,7 +116,7 @@ export function createControllers(deps: ControllersDeps): Controllers {
   const fenceAgents = createFenceAgents(clusterApi, deps.runHook);
   const controllers = [
     createRoleController(world, database, tools),
-    createClusterController(world, { clusterId, authority }, tools),
+    createClusterController(world, { clusterId, authority, leaderLevel: deps.leaderLevel }, tools),
     createMemberController(
       world,
       {

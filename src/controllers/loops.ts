@@ -23,6 +23,7 @@ export const memberLoops = {
   'host agent': 'src/hostagent/loops/create-loops.ts',
   certificates: 'src/membership/certificates/reconcile-certificates.ts',
   acme: 'src/membership/acme/serve-acme.ts',
+  'data directory': 'src/daemon/run/follow-level.ts',
   authority: 'src/membership/authority/follow-rotation.ts',
   /** The directories of this member's `--manifests`. */
   manifests: 'src/manifests/reconcile-manifests.ts',

@@ -1,3 +1,4 @@
+import { hasFeature } from '../api/cluster/features.ts';
 import { clusterSettings } from '../api/defaults.ts';
 import type { Instance } from '../api/generated/instance.ts';
 import type { NetworkForward } from '../api/generated/network-forward.ts';
@@ -21,7 +22,6 @@ import type { Network } from '../api/generated/network.ts';
 import type { Labels } from '../api/label-selector.ts';
 import { namesAddressSet } from '../api/policy/compile-policy.ts';
 import { choosesInstance, listTargetAddresses } from '../api/policy/forwards.ts';
-import { drainingLevel } from '../api/policy/draining.ts';
 import { isOnline } from '../reconcilers/member/availability.ts';
 import { isUp } from '../reconcilers/policy/plan-draining.ts';
 
@@ -118,7 +118,7 @@ function depsFor(forward: NetworkForward, { indexes, informers }: World): Accept
 }
 
 function listForwardingMembers(network: Network | undefined, { clusters, members }: ControllerInformers) {
-  if ((clusters.get(clusterName)?.status?.featureLevel ?? 0) < drainingLevel) return undefined;
+  if (!hasFeature(clusters.get(clusterName)?.status, 'draining')) return undefined;
   return (network?.status?.members ?? []).flatMap(({ name, state }) => {
     const member = members.get(name);
     return state !== 'Pending' && member !== undefined && isOnline(member) ? name : [];

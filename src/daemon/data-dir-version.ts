@@ -9,6 +9,12 @@ import { migrateLeases } from '../hostagent/network/bridge/migrate-leases.ts';
 import type { DataDir } from '../membership/files/data-dir.ts';
 import { writeFileAtomically } from '../membership/files/write-file.ts';
 
+interface Migration {
+  /** The cluster's feature level that it waits for. With a level above 0, it runs while the member is serving. */
+  readonly level: number;
+  readonly convert?: (places: HostPlaces, logger: Logger) => Promise<void>;
+}
+
 /**
  * Entry N migrates version N to N + 1; a directory without a version file has version 0. A migration must be
  * idempotent: it runs again after a crash, and on the directory of a new member.
@@ -16,11 +22,16 @@ import { writeFileAtomically } from '../membership/files/write-file.ts';
  * Pools are not migrated here, because a pool's disk may be unmounted or hung while the member has to start. The
  * storage driver migrates a pool when it first observes it.
  */
-const migrations: readonly ((places: HostPlaces, logger: Logger) => Promise<void>)[] = [
-  async ({ imports, networks }, logger) => {
-    await migrateImportFiles(imports, logger);
-    await migrateLeases(networks);
+const migrations: readonly Migration[] = [
+  {
+    level: 0,
+    async convert({ imports, networks }, logger) {
+      await migrateImportFiles(imports, logger);
+      await migrateLeases(networks);
+    },
   },
+  // Every level from 6 on has a version, because earlier releases and `packaging/prerm` refuse a downgrade by it.
+  { level: 6 },
 ];
 
 /** Returns the version of the data directory. Throws if this release does not support it. */
@@ -43,13 +54,16 @@ export async function requireSupportedVersion({ root, version: file }: DataDir):
   );
 }
 
-/** Brings the data directory to this release's version. The caller holds its lock. */
-export async function migrateDataDir(dataDir: DataDir, logger: Logger): Promise<void> {
+/**
+ * Brings the data directory to the version that the cluster's level allows. The caller holds its lock. Returns false if
+ * the version could not be recorded.
+ */
+export async function migrateDataDir(dataDir: DataDir, logger: Logger, clusterLevel = 0): Promise<boolean> {
   const found = await requireSupportedVersion(dataDir);
-  for (const [from, migrate] of migrations.entries()) {
-    if (from < found) continue;
+  for (const [from, { level, convert }] of migrations.entries()) {
+    if (from < found || level > clusterLevel) continue;
     const version = from + 1;
-    await migrate(describePlaces(dataDir.root), logger).catch((cause: unknown) => {
+    await convert?.(describePlaces(dataDir.root), logger).catch((cause: unknown) => {
       throw new OperatorError(`cannot migrate the data directory ${dataDir.root} to version ${version}`, {
         cause,
       });
@@ -58,8 +72,10 @@ export async function migrateDataDir(dataDir: DataDir, logger: Logger): Promise<
       await writeFileAtomically(dataDir.version, `${version}\n`, 0o644);
       logger.info({ dataVersion: version }, 'migrated the data directory');
     } catch (error) {
-      // A member has to start on a full disk. The next start repeats the migration.
+      // A member has to start on a full disk. The migration is repeated later.
       logger.warn({ cause: describeError(error) }, 'cannot record the version of the data directory');
+      return false;
     }
   }
+  return true;
 }

@@ -1,6 +1,6 @@
+import { hasFeature } from '../api/cluster/features.ts';
 import type { Instance } from '../api/generated/instance.ts';
 import { clusterName } from '../api/names.ts';
-import { trashLevel } from '../api/storage/trash.ts';
 import { orAborted } from '../base/or-aborted.ts';
 import type { Informer } from '../runtime/informer.ts';
 import { formatKey, keyOf } from '../api/resource.ts';
@@ -38,7 +38,7 @@ export async function runHostAgent(deps: HostAgentDeps, signal: AbortSignal): Pr
   await orAborted(Promise.all(needed.map(({ synced }) => synced)), signal).catch(() => undefined);
   // Wait for the TrashItems too. Otherwise their disks would be taken for strays, or be erased with the rest of a
   // deleted instance.
-  if ((clusters.get(clusterName)?.status?.featureLevel ?? 0) >= trashLevel)
+  if (hasFeature(clusters.get(clusterName)?.status, 'trash'))
     await orAborted(informers.trash.synced, signal).catch(() => undefined);
   if (signal.aborted) return;
   await Promise.all([

@@ -142,6 +142,9 @@ export function followRelations(informers: AgentInformers, { clock, memberName }
     // The Member is requeued with networks, because a bridge that is still being created looks like one of the host's own.
     memberKeys: mergeKeys(
       ownKeys(members, concernsHost),
+      relatedKeys(clusters, ({ before, after }) =>
+        before?.status?.upgradeHold?.level === after?.status?.upgradeHold?.level ? [] : [memberName],
+      ),
       relatedKeys(networks, (change) => (concernsThis(change) ? [memberName] : []), { quietMs, clock }),
     ),
   };

@@ -1,6 +1,6 @@
 import { isApiError } from '../api/api-error.ts';
 import { isRestoreFinished, restoreRefusedReason, restoreRejectedReason } from '../api/cluster/backup.ts';
-import { claimsLevel } from '../api/cluster/feature-level.ts';
+import { hasFeature } from '../api/cluster/features.ts';
 import type { BackupRestoreOf } from '../api/generated/backup-restore.ts';
 import {
   backupRestores,
@@ -85,7 +85,7 @@ async function planWithClaims(
     const restored = [...plan.volumes, ...plan.instances].map(({ object }) => referToTarget(object));
     await job.report('checking other restores', { restored });
     await checkRivals(job, restored);
-    const affected = facts.featureLevel < claimsLevel ? [] : listAffected(facts.present, plan);
+    const affected = hasFeature(facts, 'claims') ? listAffected(facts.present, plan) : [];
     const unclaimed = affected.filter((one) => !isClaimedBy(job, one));
     if (unclaimed.length === 0) return plan;
     if (round > maxRounds) throw new Error('the instances that it overwrites keep changing');

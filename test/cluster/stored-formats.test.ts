@@ -3,7 +3,7 @@ import { readdirSync } from 'node:fs';
 import { cp, readFile } from 'node:fs/promises';
 import path from 'node:path';
 
-import { ownFeatureLevels } from '../../src/api/cluster/feature-level.ts';
+import { ownFeatureLevels, lastAutomaticLevel } from '../../src/api/cluster/feature-level.ts';
 import type { KubernetesObject } from '../../src/api/meta.ts';
 import { clusterTimeoutMs } from '../support/cluster.ts';
 import { eventually } from '../support/eventually.ts';
@@ -61,7 +61,7 @@ describe('cluster: what earlier commits have stored', function () {
       );
       await expectObjects(commit);
       const level = 'kubectl get cluster cluster -o jsonpath={.status.featureLevel}';
-      await expectOutput(level, String(ownFeatureLevels.newest));
+      await expectOutput(`echo $(($(${level}) >= ${lastAutomaticLevel}))`, '1');
       // A field of level 4.
       const proxy = '{"ignoreHosts":["example.org"]}';
       const patch = `kubectl patch cluster cluster --type=merge -p '{"spec":{"proxy":${proxy}}}'`;
@@ -79,6 +79,8 @@ describe('cluster: what earlier commits have stored', function () {
       );
       // Every pool lets the root of any container pass, and the first release's did not.
       assert.equal(await host.run('stat -c %a "$DIR"/pools/local{,/instances}'), '711\n711\n');
+      await host.run('muster cluster upgrade --finish');
+      await expectOutput(level, String(ownFeatureLevels.newest));
     });
   }
 
@@ -113,6 +115,23 @@ describe('cluster: what earlier commits have stored', function () {
         await host.run(`cat "$(kubectl get storagevolume ${name} -o jsonpath={.status.path})/note"`),
         'in the trash\n',
       );
+  });
+
+  it('keeps the snapshot settings, grants, WireGuard key and start order of 598d3111', async () => {
+    await host.run(`
+      tar --numeric-owner --xattrs --xattrs-include='*' -xf 598d3111/member.tar.xz
+      start_member
+      muster cluster upgrade --finish
+      muster restore web tuned --with-settings`);
+    assert.equal(await host.run('muster config get web limits.memory'), '96MiB\n');
+    const select = (text: string): unknown =>
+      (JSON.parse(text) as { items: { spec: object; status: Record<string, unknown> }[] }).items.map(
+        ({ spec, status }) => [spec, status['wireGuardKey']],
+      );
+    assert.deepEqual(
+      select(await host.run('kubectl get -f 598d3111/settings.json -o json')),
+      select(await readFixture('598d3111/settings.json')),
+    );
   });
 
   it('restores muster-backup/1', async () => {

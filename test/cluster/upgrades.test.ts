@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import type { LabMember } from '../../scripts/lab/spec.ts';
 import { stopMember } from '../../scripts/lab/member-process.ts';
 import { clusters } from '../../src/api/generated/resources.ts';
+import { runMuster, tryMuster } from '../support/clients/run-muster.ts';
 import { clusterTimeoutMs, useTestCluster } from '../support/cluster.ts';
 import { eventually } from '../support/eventually.ts';
 import { applyImage, applyInstances, listInstances, readContainers } from '../support/workloads/instances.ts';
@@ -88,5 +89,18 @@ describe('cluster: upgrades', function () {
   it('unblocks the member when it is upgraded', async () => {
     await restart(open().lab.member(3), '2');
     await waitFor(['Online', 'Online', 'Online'], 2);
+  });
+
+  it('does not raise the level for an offline member, unless the user confirms it', async () => {
+    await restart(open().lab.member(1), '6');
+    await restart(open().lab.member(2), '6');
+    await stopMember(open().lab.member(3));
+    await waitFor(['Online', 'Online', 'Offline'], 2);
+    const { code, stderr } = await tryMuster(open(), ['cluster', 'upgrade', '--finish']);
+    assert.equal(code, 2);
+    assert.match(stderr, /Member n3 is offline, and was not upgraded[^]*pass --yes/);
+    await waitFor(['Online', 'Online', 'Offline'], 2);
+    await runMuster(open(), ['cluster', 'upgrade', '--finish', '--yes']);
+    await waitFor(['Online', 'Online', 'Offline'], 6);
   });
 });

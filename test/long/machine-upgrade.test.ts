@@ -3,7 +3,7 @@ import path from 'node:path';
 
 import { stopMember } from '../../scripts/lab/member-process.ts';
 import { waitUntilServing } from '../../scripts/lab/wait-until-serving.ts';
-import { ownFeatureLevels } from '../../src/api/cluster/feature-level.ts';
+import { lastAutomaticLevel } from '../../src/api/cluster/feature-level.ts';
 import { clusters } from '../../src/api/generated/resources.ts';
 import { ensureRelease, release020 } from '../support/bare-hosts/previous-release.ts';
 import { runMuster } from '../support/clients/run-muster.ts';
@@ -69,7 +69,7 @@ describe('long: a VM of 0.2.0', function () {
     await cluster().lab.start(member);
     await waitUntilServing(member);
     await eventually('the new feature level', bootMs, async () => {
-      assert.equal((await cluster().get(clusters, 'cluster')).status?.featureLevel, ownFeatureLevels.newest);
+      assert.equal((await cluster().get(clusters, 'cluster')).status?.featureLevel, lastAutomaticLevel);
     });
     await cluster().apply({ ...manifest, spec: { ...manifest.spec, description: 'applied again' } });
     assert.doesNotMatch(

@@ -11,6 +11,7 @@ import { MenuLayer } from '../widgets/menu.tsx';
 import { PageHead } from '../widgets/parts.tsx';
 import { Toasts } from '../widgets/toasts.tsx';
 import { Banner, SimulationBanner } from './connection.tsx';
+import { UpgradeBanner } from './upgrade-banner.tsx';
 import { Logo } from './logo.tsx';
 import { currentRoute, RoutedPage, sectionOf } from './routed-page.tsx';
 import { TopBar } from './top-bar.tsx';
@@ -43,6 +44,7 @@ export function Frame() {
       <main ref={main} tabIndex={0}>
         <Banner />
         <SimulationBanner />
+        <UpgradeBanner />
         <Guarded key={path} />
         <MenuLayer />
       </main>

@@ -1,6 +1,6 @@
 /**
- * A release's capabilities, as a number that only rises. A cluster runs at the level of its oldest member. A release
- * stores or sends something that its predecessor cannot read only once the cluster has reached its level.
+ * A release's capabilities, as a number that only rises. A cluster's level is at most that of its oldest member. A
+ * release stores or sends something that its predecessor cannot read only once the cluster has reached its level.
  */
 export interface FeatureLevels {
   /** The highest level that this release supports. */
@@ -9,11 +9,19 @@ export interface FeatureLevels {
   readonly oldest: number;
 }
 
-/** The levels of this release. `apiserver/admission/feature-level.ts` lists what each level added. */
-export const ownFeatureLevels: FeatureLevels = { newest: 5, oldest: 1 };
+/** The levels of this release. `features.ts` and `apiserver/admission/feature-level.ts` list what each level added. */
+export const ownFeatureLevels: FeatureLevels = { newest: 6, oldest: 1 };
 
-/** From this level on, every member honors `status.claim`, reports `Serving` and applies the MAC address seed. */
-export const claimsLevel = 5;
+/** A cluster rises to this level as soon as all members support it. Higher levels wait: see `upgrade-hold.ts`. */
+export const lastAutomaticLevel = 5;
+
+export const finishCommand = 'muster cluster upgrade --finish';
+
+/** Explains a refusal; completes "spec.field …". */
+export function describeMissingLevel(needed: number, present: number | undefined): string {
+  const remedy = needed > lastAutomaticLevel ? `, then run "${finishCommand}"` : ' first';
+  return `needs feature level ${needed}, and the cluster's is ${present ?? 'unknown'}; upgrade all members${remedy}`;
+}
 
 /** Why a release with these levels cannot work in a cluster of that level; completes "Muster 1.2 …". */
 export function findLevelProblem(levels: FeatureLevels, clusterLevel: number): string | undefined {

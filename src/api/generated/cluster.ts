@@ -86,6 +86,7 @@ export interface ClusterSpec {
   ovn?: ClusterOvn | undefined;
   shutdown?: ClusterShutdown | undefined;
   upgrade?: ClusterUpgrade | undefined;
+  upgradeHold?: ClusterUpgradeHold | undefined;
   oidc?: ClusterOidc | undefined;
   lxdAPI?: ClusterLxdAPI | undefined;
   proxy?: ClusterProxy | undefined;
@@ -446,6 +447,31 @@ export interface ClusterUpgrade {
   allowDowntime?: boolean | undefined;
 }
 /**
+ * After an upgrade of Muster, the cluster holds its feature level, so that the previous release can be installed again. This sets when the hold ends, which cannot be undone.
+ */
+export interface ClusterUpgradeHold {
+  /**
+   * The hold ends once every member has run the new release for this long, and all are online. 0 does not hold the level, and -1 holds it until finish is set. Default 168, a week.
+   */
+  hours?: number | undefined;
+  finish?: ClusterUpgradeHoldFinish | undefined;
+}
+/**
+ * Ends the hold as soon as every member is online with the new release. It has no effect on later upgrades.
+ */
+export interface ClusterUpgradeHoldFinish {
+  /**
+   * The level to rise to, from status.upgradeHold.level.
+   */
+  level: number;
+  /**
+   * Members that are not waited for while they are offline. One that returns with the previous release is Blocked until it is upgraded.
+   *
+   * @maxItems 1000
+   */
+  withoutMembers?: string[] | undefined;
+}
+/**
  * An OpenID Connect provider whose ID tokens authenticate users, in addition to client certificates and ServiceAccount tokens. User and group names that begin with "system:" are never accepted from it. LXD: oidc.*.
  */
 export interface ClusterOidc {
@@ -554,7 +580,7 @@ export interface ClusterStatus {
    */
   id?: string | undefined;
   /**
-   * The feature level that all members support, which increases with releases. It is raised when the last live member has been upgraded, and never decreases.
+   * The feature level that all members support, which increases with releases. It rises when an upgrade is finished (see spec.upgradeHold), and never decreases.
    */
   featureLevel?: number | undefined;
   /**
@@ -569,6 +595,7 @@ export interface ClusterStatus {
   acme?: ClusterStatusAcme | undefined;
   shutdown?: ClusterStatusShutdown | undefined;
   upgrade?: ClusterStatusUpgrade | undefined;
+  upgradeHold?: ClusterStatusUpgradeHold | undefined;
   /**
    * The members' WireGuard tunnels; absent without spec.tunnelEncryption.
    */
@@ -714,6 +741,27 @@ export interface ClusterStatusUpgrade {
    * The members that have been upgraded.
    */
   done?: string[] | undefined;
+}
+/**
+ * Present while a member supports a higher feature level than the cluster's. A leader of 0.4.0 neither updates nor removes it.
+ */
+export interface ClusterStatusUpgradeHold {
+  /**
+   * The feature level of the new release.
+   */
+  level: number;
+  /**
+   * When the hold ends by itself. Absent until every member is upgraded, or if the hold is unlimited.
+   */
+  until?: string | undefined;
+  /**
+   * What the end of the hold waits for.
+   */
+  message?: string | undefined;
+  /**
+   * The fixes and features that need the new level.
+   */
+  waiting?: string[] | undefined;
 }
 /**
  * One member.

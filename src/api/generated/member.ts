@@ -266,17 +266,21 @@ export interface MemberStatusEvacuationInstance {
   message?: string | undefined;
 }
 /**
- * The feature levels that its release supports, which increase with releases. The cluster works at the level of its oldest live member.
+ * The feature levels that its release supports, which increase with releases. The cluster's level is at most that of its oldest member.
  */
 export interface MemberStatusFeatureLevels {
   /**
-   * The highest supported level.
+   * The highest supported level. A level above 5 appears once a member of 0.5.0 or later has led the cluster.
    */
   newest?: number | undefined;
   /**
    * The lowest supported level.
    */
   oldest?: number | undefined;
+  /**
+   * When it began to run a release with the newest level. Present while the cluster is below that level.
+   */
+  since?: string | undefined;
 }
 /**
  * The host's total resources.

@@ -1,8 +1,5 @@
 import type { NetworkForward } from '../generated/network-forward.ts';
 
-/** The feature level from which members acknowledge that they have removed a target from a NetworkForward. */
-export const drainingLevel = 4;
-
 /** Whether the forward has a draining target whose removal the member has not acknowledged. */
 export function awaitsMember({ status }: NetworkForward, member: string): boolean {
   const { acknowledged = {}, draining = [], members = [] } = status ?? {};

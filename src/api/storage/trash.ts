@@ -1,3 +1,4 @@
+import { hasFeature } from '../cluster/features.ts';
 import type { Cluster } from '../generated/cluster.ts';
 import type { TrashItem } from '../generated/trash-item.ts';
 import { musterGroup } from '../meta.ts';
@@ -9,12 +10,10 @@ export const deletedByAnnotation = `${musterGroup}/deleted-by`;
 /** The reason of an item's Ready condition while its member erases the disk. */
 export const erasingReason = 'Erasing';
 export const defaultRetentionHours = 24;
-/** The feature level of the trash. A member of an earlier release would treat a disk in the trash as a stray. */
-export const trashLevel = 5;
 
 /** Returns 0 if the trash is off. */
 export function readRetentionHours(cluster: Cluster | undefined): number {
-  return (cluster?.status?.featureLevel ?? 0) < trashLevel ? 0 : (cluster?.spec?.trash?.retentionHours ?? 0);
+  return hasFeature(cluster?.status, 'trash') ? (cluster?.spec?.trash?.retentionHours ?? 0) : 0;
 }
 
 /** The disk's present name in its pool. */

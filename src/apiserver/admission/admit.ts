@@ -49,6 +49,7 @@ import { admitSnapshotRename, admitSnapshotSettings } from './snapshot.ts';
 import { admitRepeatedRequest, admitStaleRequest } from './stale-request.ts';
 import { admitStateChange } from './state-change.ts';
 import { admitTrashItem } from './trash-item.ts';
+import { admitFinish } from './upgrade-hold.ts';
 import { admitVolumeMove } from './volume-move.ts';
 import { admitVolumeSchedule, admitVolumeSize } from './volume.ts';
 import { admitBootAfter } from './boot-cycle.ts';
@@ -113,6 +114,7 @@ const rules: readonly AdmissionRule[] = [
   admitBootAfter,
   admitEncryption,
   admitShutdown,
+  admitFinish,
   admitDevices,
   admitAcl,
   admitSharedAcl,

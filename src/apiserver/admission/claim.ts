@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
-import { claimsLevel } from '../../api/cluster/feature-level.ts';
+import { hasFeature } from '../../api/cluster/features.ts';
 import { formatTimestamp } from '../../api/formats/timestamp.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import { clusters, operations, transfers, storageVolumes } from '../../api/generated/resources.ts';
@@ -35,7 +35,7 @@ export const admitClaim: AdmissionRule = ({ kind, place, object, stored, user },
   if (isShown || findOverwrite(after) !== undefined) return undefined;
   const view = viewStore(store);
   // Omit `status.claim` below its feature level, because an older member would not remove it when the disruption ends.
-  if ((view.get(clusters, { name: clusterName })?.status?.featureLevel ?? 0) < claimsLevel) return undefined;
+  if (!hasFeature(view.get(clusters, { name: clusterName })?.status, 'claims')) return undefined;
   const { claim: _shown, ...rest } = after.status ?? {};
   const status = claim === undefined ? rest : { ...rest, claim: publish(claim, after, view, clock.now()) };
   return { object: { ...object, status } };

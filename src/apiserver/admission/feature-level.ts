@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import { namespaces, resourceQuotas } from '../../api/builtin.ts';
+import { describeMissingLevel } from '../../api/cluster/feature-level.ts';
 import {
   backupRestores,
   backupSchedules,
@@ -102,7 +103,7 @@ const aclRuleFields = [
 const grants = ['gids', 'kernelModules', 'networks', 'rawLxc', 'sysctls', 'uids'];
 
 /** The fields that a member of an earlier release would store but ignore, which would lose data or bypass a limit. */
-const novelties: readonly Novelty[] = [
+export const novelties: readonly Novelty[] = [
   [2, instances, 'spec', 'hold'],
   [2, instances, 'spec', 'application'],
   [2, instances, 'spec', 'rebuildOnImageUpdate'],
@@ -197,7 +198,7 @@ const noveltiesByPlural = Map.groupBy(
   ({ resource }) => resource.plural,
 );
 
-/** Rejects fields that some members do not support yet. Existing values may be kept or removed. */
+/** Rejects fields that some members do not support yet, or would not after a downgrade. Existing values may be kept or removed. */
 export const admitFeatureLevel: AdmissionRule = ({ kind, place, object, stored }, { store }) => {
   const { plural } = kind.served;
   const apiVersion = object?.['apiVersion'];
@@ -206,11 +207,7 @@ export const admitFeatureLevel: AdmissionRule = ({ kind, place, object, stored }
   for (const { level, resource, path } of noveltiesByPlural.get(plural) ?? []) {
     if (present >= level || resource.apiVersion !== apiVersion || !isNew(stored, object, path)) continue;
     const what = path.length === 0 ? `a ${resource.kind}` : describePath(path);
-    throw forbiddenWrite(
-      kind,
-      place.name,
-      `${what} needs feature level ${level}, and the cluster's is ${present}: older members would ignore it; upgrade all members first`,
-    );
+    throw forbiddenWrite(kind, place.name, `${what} ${describeMissingLevel(level, present)}`);
   }
   return undefined;
 };

@@ -1,3 +1,4 @@
+import { lacksFeature } from '../../api/cluster/features.ts';
 import type { InstanceSpec } from '../../api/generated/instance.ts';
 import { clusters, images, instances, snapshots } from '../../api/generated/resources.ts';
 import { namesWindows, newestHardwareVersion } from '../../api/instance/machines.ts';
@@ -7,9 +8,6 @@ import { asObject, valueAt } from '../../base/json-object.ts';
 import { instancePrefix } from '../quota/prefixes.ts';
 import type { AdmissionRule } from './admission-rule.ts';
 import { viewStore, type StoreView } from './store-view.ts';
-
-/** Members below this feature level ignore the hardware version, and give every VM version 1. */
-const leastFeatureLevel = 4;
 
 /** Records the hardware version of a new VM, and keeps it through updates that omit it. A VM without one has version 1. */
 export const admitHardwareVersion: AdmissionRule = ({ kind, place, object, stored }, { store }) => {
@@ -59,6 +57,6 @@ function findOriginal(
 }
 
 function findNewest(view: StoreView): number | undefined {
-  const level = view.get(clusters, { name: clusterName })?.status?.featureLevel ?? leastFeatureLevel;
-  return level < leastFeatureLevel ? undefined : newestHardwareVersion;
+  const status = view.get(clusters, { name: clusterName })?.status;
+  return lacksFeature(status, 'hardwareVersions') ? undefined : newestHardwareVersion;
 }

@@ -1,6 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { carryMarks } from '../../api/carry-marks.ts';
 import { backupLabel } from '../../api/cluster/backup.ts';
+import { lacksFeature } from '../../api/cluster/features.ts';
 import { isTrue } from '../../api/conditions.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import {
@@ -29,7 +30,6 @@ import type { AdmissionRequest, AdmissionRule, WriteDeps } from './admission-rul
 import { viewStore } from './store-view.ts';
 
 const prefix = prefixOf(snapshots);
-const settingsLevel = 5;
 const maxSettingsChars = 1024 ** 2;
 
 /** Records the settings of an instance or volume in its new snapshot, and keeps them there. */
@@ -83,8 +83,7 @@ function readSettings(
   }).isAllowed;
   const view = viewStore(store);
   // Record no settings below their feature level, because a leader of an older release could not restore them.
-  const isKnown =
-    (view.get(clusters, { name: clusterName })?.status?.featureLevel ?? settingsLevel) >= settingsLevel;
+  const isKnown = !lacksFeature(view.get(clusters, { name: clusterName })?.status, 'snapshotSettings');
   if (!mayRead || !isKnown) return undefined;
   const instance = spec.of.kind === 'Instance' ? view.get(instances, named) : undefined;
   const config = spec.of.kind === 'Instance' ? undefined : view.get(storageVolumes, named)?.spec.config;

@@ -1,5 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import { backupLabel } from '../../api/cluster/backup.ts';
+import { lacksFeature } from '../../api/cluster/features.ts';
 import { findCondition } from '../../api/conditions.ts';
 import { formatTimestamp } from '../../api/formats/timestamp.ts';
 import { clusters, snapshots } from '../../api/generated/resources.ts';
@@ -26,7 +27,6 @@ interface Capture {
   readonly results: Results;
 }
 
-const groupsFeatureLevel = 4;
 // The maximum number of snapshots in one `spec.group`.
 const maxSnapshots = 256;
 const memberCheckMs = 2_000;
@@ -51,7 +51,7 @@ export async function captureGroup(
   const results: Results = new Map();
   try {
     const cluster = await deps.clusterApi.get(clusters, { name: clusterName }, signal);
-    const hasGroups = (cluster?.status?.featureLevel ?? groupsFeatureLevel) >= groupsFeatureLevel;
+    const hasGroups = !lacksFeature(cluster?.status, 'snapshotGroups');
     // Look up each subject's member again, because it may have moved since the group was formed.
     const members = new Map<Wanted, string>();
     for (const subject of group)

@@ -1,5 +1,6 @@
 import { buffer } from 'node:stream/consumers';
 import { namespaces } from '../../api/builtin.ts';
+import { hasFeature } from '../../api/cluster/features.ts';
 import { countPointItems, inheritBackupsAnnotation } from '../../api/cluster/restore-point.ts';
 import type { BackupSchedule } from '../../api/generated/backup-schedule.ts';
 import { backupSchedules, clusters, restorePoints } from '../../api/generated/resources.ts';
@@ -81,7 +82,7 @@ async function reconcile(
   published.delete(name);
   if (schedule !== undefined && schedule.spec.member !== deps.member) return undefined;
   const cluster = await clusterApi.get(clusters, { name: clusterName }, signal);
-  if ((cluster?.status?.featureLevel ?? 0) < 4) return { recheckMs: upgradeMs };
+  if (!hasFeature(cluster?.status, 'restorePoints')) return { recheckMs: upgradeMs };
   const { items } = await clusterApi.list(restorePoints, { fieldSelector: `spec.schedule=${name}` }, signal);
   // Delete revoked RestorePoints first, so that this works even if the destination cannot be reached.
   const granted = await retain(deps, items, (one) => isGranted(schedule, one), signal);

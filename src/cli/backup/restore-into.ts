@@ -72,7 +72,7 @@ export async function restoreInto(
   flags: RestoreIntoFlags,
 ): Promise<void> {
   const { clusterApi, signal } = connection;
-  await requireFeatureLevel(connection, 4, 'backup restore');
+  await requireFeatureLevel(connection, 'backupRestores', 'backup restore');
   const backup = await openNewestWith(place, of, flags, signal);
   const { overwrite, keepVolumes, isolated } = flags;
   const to = { name: flags.as, namespace: flags.targetProject, member: flags.target, pool: flags.storage };

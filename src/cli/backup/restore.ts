@@ -42,7 +42,7 @@ async function restoreDisks(
   const { clusterApi, signal } = connection;
   const replace = Object.fromEntries(flags.replace.map(parseReplacement));
   const backup = await openBackup(place, flags, { environment: process.env, report: console.error }, signal);
-  const cluster = await requireFeatureLevel(connection, 4, 'backup restore');
+  const cluster = await requireFeatureLevel(connection, 'backupRestores', 'backup restore');
   if (cluster.status?.id !== backup.label.clusterId)
     throw new UsageError(
       `${backup.label.id} is a backup of another cluster; restore it with "musterd cluster restore ${place}" on a host that is not a member`,

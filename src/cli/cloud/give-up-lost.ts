@@ -44,7 +44,7 @@ function findSurvivor({ members, hosts, cephDisks: osds, ceph }: Survey): string
 /** Force-deletes the lost Ceph cluster and disks. The controller marks its pools, so that the next one recreates them. */
 async function forget(connection: ClusterConnection, { ceph, cephDisks: disks }: Survey): Promise<void> {
   const { clusterApi, signal } = connection;
-  await requireFeatureLevel(connection, 4, 'cloud init --anew');
+  await requireFeatureLevel(connection, 'backupRestores', 'cloud init --anew');
   const { pools } = await readObjects(connection);
   const local = findNamed(pools, cloudNames.localPool);
   const isThere = (member: string): boolean =>

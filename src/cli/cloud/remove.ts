@@ -47,7 +47,7 @@ async function requestRemoval(
   const losses = isOnline || force ? [] : await findLosses(connection, name);
   if (losses.length > 0)
     throw new UsageError(`${name} still has ${losses.join('; ')}. Start it, or pass --force to lose them`);
-  await requireFeatureLevel(connection, 4, 'cloud remove');
+  await requireFeatureLevel(connection, 'memberRemoval', 'cloud remove');
   if (force) await confirmForced(connection, name, flags);
   else if (
     !yes &&

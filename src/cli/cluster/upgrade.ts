@@ -18,9 +18,11 @@ import { confirm } from '../shared/ask.ts';
 import { withCluster, type ClusterConnection } from '../shared/cluster-connection.ts';
 import type { GlobalFlags, WaitFlags } from '../program/flags.ts';
 import { UsageError } from '../../base/usage-error.ts';
+import { finishUpgrade, printHold } from './upgrade-hold.ts';
 
 interface UpgradeFlags extends GlobalFlags, WaitFlags {
   readonly cancel?: boolean;
+  readonly finish?: boolean;
   readonly dryRun?: boolean;
   readonly yes?: boolean;
 }
@@ -43,6 +45,7 @@ const warnings = new Map([
 
 /** Starts an upgrade, resumes a paused one, or watches the one that is running. */
 export async function upgradeCluster(connection: ClusterConnection, flags: UpgradeFlags): Promise<void> {
+  if (flags.finish === true) return finishUpgrade(connection, flags);
   const told = await readUpgrade(connection);
   if (flags.cancel === true) return cancel(connection, told);
   if (told?.state === 'Running') console.error(`An upgrade is in progress: ${told.message}`);
@@ -50,7 +53,10 @@ export async function upgradeCluster(connection: ClusterConnection, flags: Upgra
     told?.state === 'Running'
       ? told.request
       : await begin(connection, told?.state === 'Paused' ? told : undefined, flags);
-  if (request !== undefined && flags.wait !== false && flags.dryRun !== true) await follow(request, flags);
+  if (request === undefined || flags.wait === false || flags.dryRun === true) return;
+  await follow(request, flags);
+  // The upgrade has succeeded, whether or not this note can be printed.
+  await withCluster(flags.kubeconfig, printHold, answerMs).catch(() => undefined);
 }
 
 async function readUpgrade({

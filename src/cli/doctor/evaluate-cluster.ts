@@ -16,7 +16,7 @@ import type { KubernetesObject } from '../../api/meta.ts';
 import { keyOf } from '../../api/resource.ts';
 import { bad, good, warning, type Finding } from './finding.ts';
 import { evaluateCeph } from './evaluate-ceph.ts';
-import { evaluateBackups, evaluateUpgrade, evaluateTrash } from './evaluate-upkeep.ts';
+import { evaluateBackups, evaluateUpgrade, evaluateTrash, evaluateHold } from './evaluate-upkeep.ts';
 import type { InstanceSet } from '../../api/generated/instance-set.ts';
 
 export interface ClusterReading {
@@ -65,6 +65,7 @@ export function evaluateCluster(reading: ClusterReading): readonly Finding[] {
       : evaluateBackups(reading.backups.schedules, reading.backups.nowMs)),
     ...[...reading.instances, ...(reading.sets ?? [])].flatMap(evaluateSurvivable),
     ...evaluateTrash(reading.cluster),
+    ...evaluateHold(reading.cluster, reading.members),
     ...evaluateUpgrade(reading.cluster, reading.members),
     ...reading.others.flatMap(evaluateHealth),
     ...evaluateDrift(reading),

@@ -1,11 +1,13 @@
+import { hasFeature } from '../../api/cluster/features.ts';
 import { findShutdown } from '../../api/cluster/shutdown.ts';
 import { isOverdue } from '../../api/cluster/backup.ts';
+import { findHold } from '../../api/cluster/upgrade-hold.ts';
 import { needsRebootCondition } from '../../api/cluster/upgrade.ts';
 import { findCondition } from '../../api/conditions.ts';
 import type { BackupSchedule } from '../../api/generated/backup-schedule.ts';
 import type { Cluster } from '../../api/generated/cluster.ts';
 import type { Member } from '../../api/generated/member.ts';
-import { defaultRetentionHours, trashLevel } from '../../api/storage/trash.ts';
+import { defaultRetentionHours } from '../../api/storage/trash.ts';
 import { bad, good, warning, type Finding } from './finding.ts';
 
 /** Having no schedule is a valid choice, so it is reported without a warning. */
@@ -54,9 +56,19 @@ function evaluateDrill({ metadata: { name }, status }: BackupSchedule): readonly
  * exit code for existing scripts.
  */
 export function evaluateTrash(cluster: Cluster | undefined): readonly Finding[] {
-  if ((cluster?.status?.featureLevel ?? 0) < trashLevel || cluster?.spec?.trash !== undefined) return [];
+  if (!hasFeature(cluster?.status, 'trash') || cluster?.spec?.trash !== undefined) return [];
   const help = `kubectl patch cluster cluster --type=merge -p '{"spec":{"trash":{"retentionHours":${defaultRetentionHours}}}}'`;
   return [{ ...good('trash', 'it is off, so erased disks cannot be restored'), help }];
+}
+
+/** A hold follows every upgrade, so it is not a warning, which would change the exit code. */
+export function evaluateHold(cluster: Cluster | undefined, members: readonly Member[]): readonly Finding[] {
+  const hold = findHold(cluster, members);
+  if (hold === undefined) return [];
+  return [
+    { ...good('upgrade', hold.message), help: hold.advice },
+    ...hold.waiting.map((summary) => good('upgrade', `waiting for level ${hold.level}: ${summary}`)),
+  ];
 }
 
 export function evaluateUpgrade(

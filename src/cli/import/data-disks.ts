@@ -1,3 +1,4 @@
+import { lacksFeature } from '../../api/cluster/features.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import { instances, profiles, storageVolumes, clusters } from '../../api/generated/resources.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
@@ -21,8 +22,6 @@ import { ignoreReasons } from '../../api/api-error.ts';
 
 /** A VM has 32 positions for attached disks. */
 const maxDataDisks = 32;
-/** From this feature level on, a member fills a block volume from a disk image. */
-const dataDisksLevel = 5;
 const cleanupMs = 60_000;
 
 /** A block volume for one of a VM's further disks. */
@@ -47,7 +46,7 @@ export async function planDataDisks(
   const cluster = await clusterApi
     .get(clusters, { name: clusterName }, signal)
     .catch(ignoreReasons('Forbidden'));
-  if ((cluster?.status?.featureLevel ?? dataDisksLevel) < dataDisksLevel) {
+  if (lacksFeature(cluster?.status, 'dataDiskImports')) {
     console.error('Left out: its further disks, until all members are upgraded');
     return [];
   }

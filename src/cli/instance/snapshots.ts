@@ -69,7 +69,8 @@ export async function restoreSnapshot(
   snapshot: string,
   { withSettings }: { readonly withSettings?: boolean },
 ): Promise<void> {
-  if (withSettings === true) await requireFeatureLevel(connection, 5, 'restore --with-settings');
+  if (withSettings === true)
+    await requireFeatureLevel(connection, 'snapshotSettings', 'restore --with-settings');
   const instance = await getInstance(connection, name);
   const found = await getSnapshot(connection, instance, snapshot);
   if (!isTrue(found.status, 'Ready')) throw new Error(`${name}/${snapshot}: ${explainSnapshot(found)}`);

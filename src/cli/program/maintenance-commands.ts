@@ -23,6 +23,12 @@ export function addMaintenanceCommands(cluster: Command): void {
     )
     .option('--dry-run', 'only show the plan')
     .addOption(new Option('--cancel', 'cancel an upgrade').conflicts('dryRun'))
+    .addOption(
+      new Option(
+        '--finish',
+        "enable the new release's features; the previous release can then no longer be installed",
+      ).conflicts('cancel'),
+    )
     .option('-y, --yes', 'do not ask for confirmation')
     .addOption(noWaitOption())
     .action(doesInCluster(async () => (await import('../cluster/upgrade.ts')).upgradeCluster, longestMs));

@@ -11,7 +11,9 @@ import type { Logger } from '../../base/logger.ts';
 import { createBackup, type Backup } from '../../consensus/backup/write-backup.ts';
 import type { Store } from '../../consensus/store/store.ts';
 import type { KeyedCertificate } from '../../membership/pki/certificates.ts';
+import { readClusterLevel } from '../../membership/standing/check-release.ts';
 import { epochOf } from '../../membership/standing/standing-route.ts';
+import { readFeatureLevels } from '../feature-levels.ts';
 
 export interface BackupRouteDeps {
   readonly store: Pick<Store, 'get' | 'range' | 'readBarrier'>;
@@ -19,7 +21,6 @@ export interface BackupRouteDeps {
   readonly clusterId: string;
   readonly memberName: string;
   readonly version: string;
-  readonly featureLevel: number;
   readonly clock: Clock;
   readonly logger: Logger;
 }
@@ -43,7 +44,7 @@ export function createBackupRoute(deps: BackupRouteDeps): ExtraRoute {
 
 /** Packs the current contents of the store, and the CA. */
 export async function packStore(deps: Omit<BackupRouteDeps, 'logger'>, signal: AbortSignal): Promise<Backup> {
-  const { store, authority, clusterId, memberName, version, featureLevel, clock } = deps;
+  const { store, authority, clusterId, memberName, version, clock } = deps;
   // The backup must include every acknowledged write, even on a member that lags behind.
   await store.readBarrier(signal);
   const { revision, entries } = store.range('');
@@ -54,7 +55,7 @@ export async function packStore(deps: Omit<BackupRouteDeps, 'logger'>, signal: A
       clusterId,
       epoch: epochOf(store),
       revision,
-      featureLevel,
+      featureLevel: readClusterLevel(store) ?? readFeatureLevels().newest,
       version,
       createdAt: new Date(nowMs).toISOString(),
       member: memberName,

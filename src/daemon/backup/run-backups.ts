@@ -35,7 +35,7 @@ export async function runBackups(deps: RunBackupsDeps, signal: AbortSignal): Pro
     const peer = membership.peers.findByName(name);
     return name === memberName ? endpoint : peer && { ...remote, server: `https://${peer.address}` };
   };
-  const own = { store, clusterId, memberName, version, featureLevel: context.featureLevels.newest, clock };
+  const own = { store, clusterId, memberName, version, clock };
   using clusterApi = createClusterApi(endpoint);
   const inTurn = oneAtATime();
   const trialDirectory = `dqlite.trying-as-${member === undefined ? 'leader' : 'member'}`;

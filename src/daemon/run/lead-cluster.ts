@@ -94,6 +94,7 @@ export async function leadCluster(deps: LeadDeps, term: number, signal: AbortSig
       informers,
       database: membership,
       memberName: config.name,
+      leaderLevel: featureLevels.newest,
       isColdStart,
       clusterId: config.clusterId,
       compileExpression: compilePlacementExpression,

@@ -26,6 +26,7 @@ import { runWhileLeading } from '../../runtime/leader-run.ts';
 import { createEventRecorder } from '../../runtime/record-event.ts';
 import { runBackups } from '../backup/run-backups.ts';
 import { applyOwnManifests } from './apply-own-manifests.ts';
+import { followLevel } from './follow-level.ts';
 import { followSelf } from './follow-self.ts';
 import { leadCluster } from './lead-cluster.ts';
 import type { MemberContext } from './member-context.ts';
@@ -182,6 +183,7 @@ function listParts(deps: PartsDeps, signal: AbortSignal): Record<keyof typeof me
     ),
     certificates: (until) => reconcileCertificates(deps, until),
     acme: underOwnName((until) => serveAcme(deps, until)),
+    'data directory': (until) => followLevel(context, store, until),
     authority: (until) => followRotation(deps, until),
     manifests: underOwnName((until) =>
       applyOwnManifests(context, { clusterApi, events, revision: () => store.revision }, until),

@@ -68,7 +68,6 @@ export async function serveApi(
     clusterId,
     memberName,
     version,
-    featureLevel: featureLevels.newest,
     clock,
     logger,
     // A new resolver each time avoids its cache: an administrator may have just corrected the DNS name.

@@ -1,3 +1,4 @@
+import { hasFeature } from '../../api/cluster/features.ts';
 import { clusterName } from '../../api/names.ts';
 import { join } from 'node:path';
 import { hasTunnels } from '../../api/network/network.ts';
@@ -41,7 +42,6 @@ import { createVolumeLoop } from './volume-loop.ts';
 import { keyOfVolumeId, isVolumeId } from '../volume/volume-id.ts';
 import { createWireGuardLoop, isOtherEncryption } from './wireguard-loop.ts';
 import { createZoneLoop } from './zone-loop.ts';
-import { rawDisksLevel } from '../storage/raw/raw-device.ts';
 
 /** Creates a queue for each kind of resource on this host, with the key stream that feeds it. */
 export function createLoops(
@@ -58,7 +58,7 @@ export function createLoops(
     isOrphan: (pool, volume) => toldVolumes.get(pool)?.includes(volume) === true,
     isLockStale: createStaleLockCheck(given),
     isInTrash: (volume, pool): boolean => trash.has(volume, pool),
-    allowsRawDisks: () => (informers.clusters.get(clusterName)?.status?.featureLevel ?? 0) >= rawDisksLevel,
+    allowsRawDisks: () => hasFeature(informers.clusters.get(clusterName)?.status, 'rawDisks'),
     drivers: host.storage,
     ids: host.ids,
     records: poolRecords,
@@ -119,6 +119,7 @@ export function createLoops(
   const reconcileMember = createMemberAgent({
     ...deps,
     members: informers.members,
+    readCluster: () => informers.clusters.get(clusterName),
     readSettings: host.readSettings,
     limitInstances: () => host.instances.limitTogether(),
     strays,

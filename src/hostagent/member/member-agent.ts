@@ -1,6 +1,8 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { FeatureLevels } from '../../api/cluster/feature-level.ts';
 import { simulatedCondition } from '../../api/cluster/simulated.ts';
+import { reportLevels } from '../../api/cluster/upgrade-hold.ts';
+import type { Cluster } from '../../api/generated/cluster.ts';
 import type { Member } from '../../api/generated/member.ts';
 import { findCondition, type ConditionText } from '../../api/conditions.ts';
 import { members as resource } from '../../api/generated/resources.ts';
@@ -21,6 +23,7 @@ export interface MemberAgentDeps extends AgentTools {
   /** The version of musterd. */
   readonly version: string;
   readonly featureLevels: FeatureLevels;
+  readonly readCluster: () => Cluster | undefined;
   readonly databaseDisk?: DatabaseDisk;
   /** Applies the instances' combined limits, and returns those that it could not apply. */
   readonly limitInstances: () => Promise<readonly string[]>;
@@ -50,7 +53,12 @@ export function createMemberAgent(deps: MemberAgentDeps): Reconcile {
       ...draft.status,
       ...(await readFacts(signal)),
       version,
-      featureLevels: { ...featureLevels },
+      featureLevels: reportLevels(
+        featureLevels,
+        stored.status?.featureLevels,
+        deps.readCluster(),
+        deps.clock.now(),
+      ),
     };
     const bound = describeBound(await deps.limitInstances());
     say(draft, draft.status, boundCondition, bound, deps.clock.now());

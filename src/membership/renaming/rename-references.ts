@@ -57,7 +57,13 @@ const places: readonly (readonly [Resource<KubernetesObject>, ...string[]])[] = 
   ],
   [placementGroups, 'status.memberCounts.[].member'],
   [backupSchedules, 'spec.member'],
-  [clusters, 'status.leader', 'status.upgrade.member', 'status.upgrade.done.[]'],
+  [
+    clusters,
+    'spec.upgradeHold.finish.withoutMembers.[]',
+    'status.leader',
+    'status.upgrade.member',
+    'status.upgrade.done.[]',
+  ],
 ];
 
 export interface RenamingDeps {

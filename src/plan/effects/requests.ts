@@ -27,6 +27,7 @@ export function followRequests(scenario: Scenario): void {
   follow(storageVolumes, followVolume);
   follow(instances, followRename);
   follow(clusters, followUpgrade);
+  follow(clusters, followUpgradeHold);
   follow(clusters, followShutdown);
   follow(clusters, followEncryption);
 }
@@ -43,6 +44,14 @@ function followUpgrade(scenario: Scenario, after: Cluster, before: Cluster | und
   if (upgrade === undefined || isDeepStrictEqual(before?.spec?.upgrade, upgrade)) return;
   const message = 'an upgrade evacuates each member in turn, which moves or restarts its instances';
   scenario.note(after, { type: 'Restart', message });
+}
+
+function followUpgradeHold(scenario: Scenario, after: Cluster, before: Cluster | undefined): void {
+  const [held, wanted] = [before?.status?.upgradeHold, after.spec?.upgradeHold];
+  if (held === undefined || isDeepStrictEqual(before?.spec?.upgradeHold, wanted)) return;
+  if (wanted?.hours !== 0 && wanted?.finish?.level !== held.level) return;
+  const message = `the feature level rises to ${held.level}, and the previous release can then no longer be installed`;
+  scenario.note(after, { type: 'Change', message });
 }
 
 function findTarget(scenario: Scenario, { metadata, spec: { of } }: Operation | Transfer) {

@@ -1,3 +1,8 @@
+import { lastAutomaticLevel } from '../../api/cluster/feature-level.ts';
+import { listFeaturesBetween } from '../../api/cluster/features.ts';
+import { assessHold, listJoined, newestLevelOf } from '../../api/cluster/upgrade-hold.ts';
+import { findCondition } from '../../api/conditions.ts';
+import { formatTimestamp } from '../../api/formats/timestamp.ts';
 import type { Cluster } from '../../api/generated/cluster.ts';
 import type { Member } from '../../api/generated/member.ts';
 import type { Draft } from '../draft.ts';
@@ -6,21 +11,59 @@ import { settled, type Step } from '../step.ts';
 
 export interface FeatureLevelDeps {
   readonly listMembers: () => readonly Member[];
+  readonly nowMs: () => number;
+  /** The newest level of the leader's release. Just after a downgrade, its Member still shows a higher one. */
+  readonly leaderLevel: number;
+  readonly leadingSinceMs: number;
+  /** Whether this leader has had a heartbeat in the last seconds. The condition `Online` lags behind an outage. */
+  readonly isHeard: (member: string) => boolean;
 }
 
-/**
- * Raises the cluster's feature level once every online member supports a higher one, and never lowers it. Offline members are
- * not waited for: one that returns with too old a release is Blocked until it is upgraded.
- */
+/** The time that a returning member gets to report that it was downgraded, before the period can end the hold. */
+const reportMs = 60_000;
+
+/** Raises the cluster's feature level, or reports why it is held. It never lowers the level. */
 export const featureLevelStep: Step<Draft<Cluster>, FeatureLevelDeps> = {
-  run({ status }, { listMembers }) {
-    const levels = listMembers()
-      .filter(isOnline)
-      .map((member) => member.status?.featureLevels?.newest);
-    const known = levels.filter((level) => level !== undefined);
-    // A member that has not reported its feature levels yet could run an old release.
-    if (known.length === 0 || known.length < levels.length) return settled;
-    status.featureLevel = Math.max(status.featureLevel ?? 0, Math.min(...known));
+  run(draft, deps) {
+    const { status } = draft;
+    const members = listJoined(deps.listMembers());
+    const allowed = Math.min(deps.leaderLevel, findAllowedLevel(draft, members, deps));
+    const current = Math.max(status.featureLevel ?? 0, allowed);
+    if (current === 0) return settled;
+    status.featureLevel = current;
+    status.upgradeHold = undefined;
+    const level = Math.max(deps.leaderLevel, ...members.map(newestLevelOf));
+    if (level <= current) return settled;
+    const { untilMs, message } = assessHold(draft, members, level);
+    const until = untilMs === undefined ? undefined : formatTimestamp(untilMs);
+    status.upgradeHold = { level, until, message, waiting: listFeaturesBetween(current, level) };
     return settled;
   },
 };
+
+function findAllowedLevel(cluster: Cluster, members: readonly Member[], deps: FeatureLevelDeps): number {
+  // A new cluster has no release to return to.
+  if (cluster.status?.featureLevel === undefined) return findCommonLevel(members.filter(isOnline));
+  const isPresent = (member: Member): boolean => isOnline(member) && deps.isHeard(member.metadata.name);
+  const common = findCommonLevel(members);
+  if (members.every(isPresent) && hasPeriodEnded(cluster, members, deps)) return common;
+  const { level = 0, withoutMembers = [] } = cluster.spec?.upgradeHold?.finish ?? {};
+  const awaited = members.filter(
+    (member) => isOnline(member) || !withoutMembers.includes(member.metadata.name),
+  );
+  const requested = awaited.every(isPresent) ? Math.min(level, findCommonLevel(awaited)) : 0;
+  return Math.max(requested, Math.min(common, lastAutomaticLevel));
+}
+
+function findCommonLevel(members: readonly Member[]): number {
+  return members.length === 0 ? 0 : Math.min(...members.map(newestLevelOf));
+}
+
+function hasPeriodEnded(cluster: Cluster, members: readonly Member[], deps: FeatureLevelDeps): boolean {
+  if (cluster.spec?.upgradeHold?.hours === 0) return true;
+  const { untilMs = Infinity } = assessHold(cluster, members, findCommonLevel(members));
+  const returnsMs = members.map(({ status }) =>
+    Date.parse(findCondition(status, 'Online')?.lastTransitionTime ?? ''),
+  );
+  return deps.nowMs() >= Math.max(untilMs, Math.max(deps.leadingSinceMs, ...returnsMs) + reportMs);
+}

@@ -1,3 +1,4 @@
+import { lacksFeature, describeMissingFeature } from '../../api/cluster/features.ts';
 import type { Member } from '../../api/generated/member.ts';
 import type { StoragePool } from '../../api/generated/storage-pool.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
@@ -22,9 +23,6 @@ export interface MovingDeps extends Pick<FollowingDeps, 'listInstances' | 'nowMs
   /** Returns the member to which an evacuation sends the volume, if the instance that uses it is unplaced. */
   readonly findRefuge: () => string | undefined;
 }
-
-/** The feature level for volume moves. A member of an earlier release would ignore its part of the move. */
-const movingLevel = 4;
 
 /**
  * Begins, cancels and hands over the move of a placed volume to `spec.member`; the two hosts write the phases in between.
@@ -81,9 +79,7 @@ function findObstacle(
   if (isDeleting(metadata)) return 'it is being deleted';
   if (spec.hold !== undefined) return 'a transfer has it on hold';
   if (status.path === undefined) return 'it has not been created yet';
-  const { featureLevel = movingLevel } = deps;
-  if (featureLevel < movingLevel)
-    return `that needs feature level ${movingLevel}, and the cluster's is ${featureLevel}; upgrade all members first`;
+  if (lacksFeature(deps, 'volumeMoves')) return `that ${describeMissingFeature(deps, 'volumeMoves')}`;
   const source = deps.getMember(from);
   if (source === undefined || isUnheard(source)) return `member ${from} is offline`;
   return findTargetObstacle(to, spec.pool, deps);

@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { configMaps, secrets } from '../../api/builtin.ts';
 import { restoredFromAnnotation } from '../../api/cluster/backup.ts';
-import { claimsLevel } from '../../api/cluster/feature-level.ts';
+import { hasFeature } from '../../api/cluster/features.ts';
 import { instanceProfiles, instanceType } from '../../api/defaults.ts';
 import type { Instance, InstanceSpec } from '../../api/generated/instance.ts';
 import {
@@ -80,7 +80,7 @@ export function planInstance(
     throw new Error(`instance ${name} would have no root disk: none of its profiles has one`);
   const metadata = buildMetadata(facts, original, name, expandPresent({ spec }, getProfile).cloudInit);
   const hwaddrs = chooseHwaddrs(facts, original, name, getProfile);
-  if (hwaddrs.size > 0 && facts.featureLevel >= claimsLevel)
+  if (hwaddrs.size > 0 && hasFeature(facts, 'keptMacAddresses'))
     metadata.annotations = {
       ...metadata.annotations,
       [hwaddrsAnnotation]: JSON.stringify(Object.fromEntries(hwaddrs)),
@@ -110,7 +110,7 @@ function adaptIdentity(facts: Facts, original: Instance, name: string, getProfil
   const others = facts.instances.filter((one) => keyOf(one) !== key);
   if (others.some((one) => keyOf(one) === keyOf(original))) return withoutClaims(spec, getProfile);
   // Members of an earlier release ignore the annotation, and need the addresses in the spec.
-  if (facts.featureLevel >= claimsLevel) return withoutTaken(spec, others);
+  if (hasFeature(facts, 'keptMacAddresses')) return withoutTaken(spec, others);
   const hwaddrs = chooseHwaddrs(facts, original, name, getProfile);
   const free = withoutTaken(withHwaddrs(spec, getProfile, hwaddrs), others);
   const note = 'its NICs no longer follow its profiles; upgrade all members before a restore to avoid that';

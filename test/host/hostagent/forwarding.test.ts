@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { claimsLevel } from '../../../src/api/cluster/feature-level.ts';
+import { ownFeatureLevels } from '../../../src/api/cluster/feature-level.ts';
 import { isTrue } from '../../../src/api/conditions.ts';
 import { clusters, instances, networks } from '../../../src/api/generated/resources.ts';
 import { openTenants, type Running, type Tenants } from '../../support/host/tenants.ts';
@@ -69,7 +69,7 @@ describe('host: what is forwarded to an instance', function () {
     ];
     await tenants.create(clusters, 'cluster', {
       spec: { hostAccess: [{ instances: ['*'], addresses }] },
-      status: { featureLevel: claimsLevel },
+      status: { featureLevel: ownFeatureLevels.newest },
     });
     const eth0 = nicInfo({
       ipv4Address: address,

@@ -129,6 +129,15 @@ describe('apiserver: what members of an earlier release would ignore', () => {
     });
   }
 
+  it('refuses to finish an upgrade that has not begun, or without an unknown member', async () => {
+    await setLevel(5);
+    const finish = (wanted: object) => patchCluster({ upgradeHold: { finish: wanted } });
+    assert.match(await finish({ level: 6 }), /^422 .*no member supports level 6/);
+    await send('PATCH', `${root}/clusters/cluster/status`, { status: { upgradeHold: { level: 6 } } });
+    assert.match(await finish({ level: 6, withoutMembers: ['n8'] }), /^422 .*there is no member n8/);
+    assert.match(await finish({ level: 6 }), /^200/);
+  });
+
   it('lets what is there already stay, and go', async () => {
     await setLevel(1);
     assert.match(await changeWeb({ description: 'held' }), /^200/);

@@ -17,7 +17,7 @@ describe('daemon: the version of the data directory', function () {
   const at = (name = ''): string => path.join(cluster.dataDir('n1'), name);
   const read = (name: string): Promise<string> => readFile(at(name), 'utf8');
   const list = async (name: string) => (await readdir(at(name), { recursive: true })).toSorted();
-  const migrate = (): Promise<void> => migrateDataDir(describeDataDir(at()), silentLogger);
+  const migrate = () => migrateDataDir(describeDataDir(at()), silentLogger);
 
   async function write(files: Readonly<Record<string, string>>): Promise<void> {
     for (const [name, content] of Object.entries(files)) {

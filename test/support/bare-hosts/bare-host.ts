@@ -68,7 +68,9 @@ export class BareHost {
   /** Installs or upgrades by apt, also to the version that is there. */
   async install(packages: readonly string[]): Promise<string> {
     const files = await Promise.all(packages.map((file) => this.share(file)));
-    return this.run(`apt-get install -y --reinstall --no-install-recommends ${files.join(' ')} 2>&1`);
+    return this.run(
+      `apt-get install -y --reinstall --allow-downgrades --no-install-recommends ${files.join(' ')} 2>&1`,
+    );
   }
 
   /** Its loop devices, which it also has as `/dev/disk/by-id/NAME-disk-1` and so on. */

@@ -1,8 +1,8 @@
-import { existsSync } from 'node:fs';
-import { mkdir, readFile, rename, rm } from 'node:fs/promises';
+import { existsSync, readFileSync } from 'node:fs';
+import { mkdir, rename, rm } from 'node:fs/promises';
 import path from 'node:path';
 
-import { runCommand } from '../../../scripts/lab/run-command.ts';
+import { runCommand, tryCommand } from '../../../scripts/lab/run-command.ts';
 import { root } from '../../../scripts/root.ts';
 
 // 0.1.0 had the list of its helpers in its set-up; the first version of the script is that list.
@@ -18,9 +18,17 @@ const setUpScript = `
 /** 0.2.0, the last release with VMs of hardware version 1 and containers without a default cloud-init seed. */
 export const release020 = '3e5d5bdf7add19c1338163e721283e4e10a775ed';
 
+export const previousCommit = readFileSync(path.join(root, 'packaging', 'previous-release'), 'utf8').trim();
+
 /** The sources of the commit in `packaging/previous-release`. */
 export async function ensurePreviousRelease(): Promise<string> {
-  return ensureRelease((await readFile(path.join(root, 'packaging', 'previous-release'), 'utf8')).trim());
+  return ensureRelease(previousCommit);
+}
+
+/** Undefined in a checkout without that commit, such as a shallow clone. */
+export async function findPreviousRelease(): Promise<string | undefined> {
+  const { code } = await tryCommand('git', ['-C', root, 'cat-file', '-e', previousCommit]);
+  return code === 0 ? ensurePreviousRelease() : undefined;
 }
 
 /** The sources of that commit, set up once with their own dependencies. */

@@ -1,3 +1,4 @@
+import { ownFeatureLevels } from '../../../src/api/cluster/feature-level.ts';
 import {
   images,
   instances,
@@ -87,6 +88,7 @@ export async function startControllerCluster(): Promise<ControllerCluster> {
     ]),
   );
   const controllers = createControllers({
+    leaderLevel: ownFeatureLevels.newest,
     ovnSigner,
     runHook: (program) => Promise.reject(new Error(`there is no ${program} here`)),
     ...options,

@@ -1,4 +1,5 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
+import { ownFeatureLevels } from '../../../src/api/cluster/feature-level.ts';
 import { formatTimestamp } from '../../../src/api/formats/timestamp.ts';
 import type { ClusterPlacement } from '../../../src/api/generated/cluster.ts';
 import type { Instance } from '../../../src/api/generated/instance.ts';
@@ -77,6 +78,7 @@ export async function startSimulator(
     () => new Map(names.map((name) => [name, clock.now() - (silentSinceMs.get(name) ?? clock.now())])),
   );
   const controllers = createControllers({
+    leaderLevel: ownFeatureLevels.newest,
     ovnSigner,
     runHook: (program) => Promise.reject(new Error(`there is no ${program} here`)),
     ...options,

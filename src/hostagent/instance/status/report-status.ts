@@ -1,4 +1,4 @@
-import { claimsLevel } from '../../../api/cluster/feature-level.ts';
+import { hasFeature } from '../../../api/cluster/features.ts';
 import { findCondition, type ConditionText } from '../../../api/conditions.ts';
 import { wantsFrozen } from '../../../api/defaults.ts';
 import { formatTimestamp } from '../../../api/formats/timestamp.ts';
@@ -88,7 +88,7 @@ export async function reportStatus(
   status.imageDigest = pass.disk?.imageDigest ?? status.imageDigest;
   if (pass.disk !== undefined)
     Object.assign(status, describeCarriedOut(stored, pass.disk), { recovery: undefined });
-  const hasLevel = (pass.world.featureLevel ?? 0) >= claimsLevel;
+  const hasLevel = hasFeature(pass.world, 'servingCondition');
   if (hasLevel) status.assignedAddresses = await readAssignedAddresses(deps.devices.nic, pass, clock.now());
   if (hasLevel && pass.disk !== undefined && status.healed?.disk === 'Standby') status.healed.promoted = true;
   if (pass.disk !== undefined && (await deps.disks.isShared(pass.disk.pool)))

@@ -10,12 +10,6 @@ const suffix = '.raw';
 // The links to raw disks lie outside every pool: tenants cannot write here, a hung disk blocks no lookup, a boot clears them.
 const linksDirectory = '/run/muster-raw-disks';
 
-/**
- * The cluster's feature level from which raw disks are created. An earlier release would see a blank disk and a
- * stray volume.
- */
-export const rawDisksLevel = 4;
-
 /** An empty directory beside `rootfs/`. It distinguishes a volume that has lost its raw disk from one whose disk is a file. */
 export const rawMarker = 'raw-disk';
 

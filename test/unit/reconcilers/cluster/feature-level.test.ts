@@ -1,50 +1,115 @@
 import assert from 'node:assert/strict';
-import type { Cluster } from '../../../../src/api/generated/cluster.ts';
+import type { Cluster, ClusterUpgradeHold } from '../../../../src/api/generated/cluster.ts';
 import { musterApiVersion } from '../../../../src/api/meta.ts';
+import {
+  featureLevelStep,
+  type FeatureLevelDeps,
+} from '../../../../src/reconcilers/cluster/feature-level.ts';
 import type { Draft } from '../../../../src/reconcilers/draft.ts';
-import { featureLevelStep } from '../../../../src/reconcilers/cluster/feature-level.ts';
-import { buildCondition, buildMember } from '../../../support/build-objects.ts';
+import { buildCondition, buildMember, runStep } from '../../../support/build-objects.ts';
 
-/** The newest level of each member; undefined: it has not said. A trailing "offline" is one that is away. */
-const table: readonly {
-  readonly name: string;
+interface Case {
   readonly before?: number;
-  readonly levels: readonly (number | undefined)[];
-  readonly offline?: readonly number[];
-  readonly want: number | undefined;
-}[] = [
-  { name: 'starts at the level of the first member', levels: [3], want: 3 },
-  { name: 'stays while one member is older', before: 1, levels: [2, 1, 2], want: 1 },
-  { name: 'rises with the last member', before: 1, levels: [2, 2, 2], want: 2 },
-  { name: 'rises as far as the oldest can follow', before: 1, levels: [2, 3, 4], want: 2 },
-  { name: 'never falls', before: 3, levels: [2, 3], want: 3 },
-  { name: 'waits for a member that has not said what it can do', before: 1, levels: [2, undefined], want: 1 },
-  { name: 'does not wait for a member that is away', before: 1, levels: [2, 2], offline: [1], want: 2 },
-  { name: 'says nothing before anybody has', levels: [undefined], want: undefined },
+  /** For n1, n2 and so on: the newest level or "?", and "offline", "hostless", "returned" or "recent" (just upgraded). */
+  readonly members: string;
+  readonly hold?: ClusterUpgradeHold;
+  /** The time since the upgrade. */
+  readonly hours?: number;
+  readonly deps?: Partial<FeatureLevelDeps>;
+}
+
+const upgradedAt = '2026-01-01T00:00:00Z';
+
+async function reconcile({ before, members, hold, hours = 1, deps }: Case) {
+  const nowMs = Date.parse(upgradedAt) + hours * 3_600_000;
+  const built = members.split(', ').map((text, index) => {
+    const [level, state] = text.split(' ');
+    const timeOf = (word: string) => (state === word ? new Date(nowMs).toISOString() : upgradedAt);
+    const status = state === 'offline' || state === 'hostless' ? 'False' : 'True';
+    return buildMember(`n${index + 1}`, {
+      status: {
+        id: state === 'hostless' ? undefined : `${index}`,
+        conditions: [buildCondition('Online', { status, lastTransitionTime: timeOf('returned') })],
+        featureLevels:
+          level === '?' ? undefined : { newest: Number(level), oldest: 1, since: timeOf('recent') },
+      },
+    });
+  });
+  const cluster: Draft<Cluster> = {
+    apiVersion: musterApiVersion,
+    kind: 'Cluster',
+    metadata: { name: 'cluster' },
+    spec: { upgradeHold: hold },
+    status: { featureLevel: before },
+  };
+  const leaderLevel = built[0]?.status.featureLevels?.newest ?? 6;
+  const defaults = {
+    listMembers: () => built,
+    nowMs: () => nowMs,
+    leaderLevel,
+    leadingSinceMs: 0,
+    isHeard: () => true,
+  };
+  await runStep(featureLevelStep, cluster, { ...defaults, ...deps });
+  return cluster.status;
+}
+
+const held = { before: 5, members: '6, 6' };
+const expired = { ...held, hours: 168 };
+const finish = (level: number, ...withoutMembers: string[]) => ({ finish: { level, withoutMembers } });
+
+const table: readonly (readonly [string, Case, number | undefined])[] = [
+  ['starts a new cluster at the newest level', { members: '6' }, 6],
+  ['sets no level before a member has reported', { members: '?' }, undefined],
+  ['stays while one member is older', { before: 1, members: '2, 1, 2' }, 1],
+  ['rises with the last member up to level 5', { before: 1, members: '4, 3, 2' }, 2],
+  ['stops at level 5 if a release was skipped', { before: 3, members: '6, 6' }, 5],
+  ['never falls', { before: 3, members: '2, 3' }, 3],
+  ['waits for a member that has not reported', { before: 1, members: '2, ?' }, 1],
+  ['waits for an older member that is offline', { before: 4, members: '5, 4 offline' }, 4],
+  [
+    'does not wait for a member that a restore left without a host',
+    { before: 3, members: '5, 3 hostless' },
+    5,
+  ],
+  ['holds level 5 for a week', { ...held, hours: 167 }, 5],
+  ['rises after a week', expired, 6],
+  ['counts the week from the last member', { ...expired, members: '6, 6 recent' }, 5],
+  ['outlasts the week while a member is offline', { ...expired, members: '6, 6 offline' }, 5],
+  [
+    'outlasts the week while a member is silent',
+    { ...expired, deps: { isHeard: (name) => name === 'n1' } },
+    5,
+  ],
+  ['gives a returning member time to report a downgrade', { ...expired, members: '6, 6 returned' }, 5],
+  ['does not rise above a leader that was just downgraded', { ...expired, deps: { leaderLevel: 5 } }, 5],
+  ['does not hold with a period of zero', { ...held, hold: { hours: 0 } }, 6],
+  [
+    'waits for an offline member with a period of zero',
+    { ...held, members: '6, 5 offline', hold: { hours: 0 } },
+    5,
+  ],
+  ['holds without a limit', { ...held, hold: { hours: -1 }, hours: 1e6 }, 5],
+  ['finishes on request', { ...held, hold: finish(6) }, 6],
+  ['holds the next upgrade in spite of that request', { before: 6, members: '7, 7', hold: finish(6) }, 6],
+  ['does not finish without an offline member', { ...held, members: '6, 6 offline', hold: finish(6) }, 5],
+  ['finishes without a named member', { ...held, members: '6, 5 offline', hold: finish(6, 'n2') }, 6],
+  ['waits for a named member that is online again', { ...held, members: '6, 5', hold: finish(6, 'n2') }, 5],
 ];
 
 describe('reconcilers/cluster/feature-level', () => {
-  for (const { name, before, levels, offline = [], want } of table) {
-    it(name, async () => {
-      const build = (level: number | undefined, status: 'False' | 'True') =>
-        buildMember('n', {
-          status: {
-            conditions: [buildCondition('Online', { status })],
-            ...(level === undefined ? {} : { featureLevels: { newest: level, oldest: 1 } }),
-          },
-        });
-      const members = [
-        ...levels.map((level) => build(level, 'True')),
-        ...offline.map((level) => build(level, 'False')),
-      ];
-      const cluster: Draft<Cluster> = {
-        apiVersion: musterApiVersion,
-        kind: 'Cluster',
-        metadata: { name: 'cluster' },
-        status: before === undefined ? {} : { featureLevel: before },
-      };
-      await featureLevelStep.run(cluster, { listMembers: () => members }, new AbortController().signal);
-      assert.equal(cluster.status.featureLevel, want);
+  for (const [name, given, want] of table)
+    it(name, async () => assert.equal((await reconcile(given)).featureLevel, want));
+
+  it('reports the end of the hold, and what waits for it', async () => {
+    assert.partialDeepStrictEqual((await reconcile(held)).upgradeHold, {
+      level: 6,
+      until: '2026-01-08T00:00:00Z',
     });
-  }
+    assert.partialDeepStrictEqual((await reconcile({ before: 4, members: '5, 4' })).upgradeHold, {
+      message: 'the feature level is held at 4 while a member runs the previous release: n2',
+      waiting: ['the trash'],
+    });
+    assert.equal((await reconcile(expired)).upgradeHold, undefined);
+  });
 });

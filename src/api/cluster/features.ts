@@ -1,0 +1,48 @@
+// The one way to ask whether something may be stored or sent that an earlier release cannot read.
+import { describeMissingLevel } from './feature-level.ts';
+
+/** The summaries are shown to users while their cluster is below the level. */
+const features = {
+  backupRestores: { level: 4, summary: 'restores that the cluster carries out' },
+  draining: { level: 4, summary: 'draining the targets of a NetworkForward' },
+  hardwareVersions: { level: 4, summary: 'hardware version 2 for new VMs' },
+  incrementalBackups: { level: 4, summary: 'incremental backups' },
+  memberRemoval: { level: 4, summary: 'removing a member together with its Ceph disks' },
+  rawDisks: { level: 4, summary: 'VM disks on raw block devices' },
+  restorePoints: { level: 4, summary: 'RestorePoints' },
+  snapshotGroups: { level: 4, summary: "backups of all of an instance's disks at one instant" },
+  volumeMoves: { level: 4, summary: 'moves of volumes' },
+  claims: { level: 5, summary: 'one disruption of an instance at a time' },
+  dataDiskImports: { level: 5, summary: "imports of a VM's data disks" },
+  keptMacAddresses: { level: 5, summary: 'restores that keep MAC addresses without copying NICs' },
+  servingCondition: { level: 5, summary: 'the condition Serving' },
+  snapshotSettings: { level: 5, summary: "snapshots that record an instance's settings" },
+  trash: { level: 5, summary: 'the trash' },
+} as const;
+
+export type Feature = keyof typeof features;
+
+/** The Cluster's status, or a copy of its level. A cluster has no level during its first seconds. */
+export type LevelSource = { readonly featureLevel?: number | undefined } | undefined;
+
+/** For a writer: false while the level is unknown, because every release can read the earlier format. */
+export function hasFeature(source: LevelSource, feature: Feature): boolean {
+  return (source?.featureLevel ?? 0) >= features[feature].level;
+}
+
+/** For a refusal, or a default that stays: false while the level is unknown, because a new cluster has all features. */
+export function lacksFeature(source: LevelSource, feature: Feature): boolean {
+  return source?.featureLevel !== undefined && !hasFeature(source, feature);
+}
+
+/** Completes "that …". */
+export function describeMissingFeature(source: LevelSource, feature: Feature): string {
+  return describeMissingLevel(features[feature].level, source?.featureLevel);
+}
+
+/** Returns the summaries of what a cluster gains by rising from one level to another. */
+export function listFeaturesBetween(from: number, to: number): string[] {
+  return Object.values(features)
+    .filter(({ level }) => level > from && level <= to)
+    .map(({ summary }) => summary);
+}

@@ -1,0 +1,95 @@
+// After an upgrade, a cluster keeps its feature level for a while, so that the previous release can be installed again.
+import { isTrue } from '../conditions.ts';
+import { formatTimestamp } from '../formats/timestamp.ts';
+import type { Cluster } from '../generated/cluster.ts';
+import type { Member, MemberStatusFeatureLevels } from '../generated/member.ts';
+import { finishCommand, lastAutomaticLevel, type FeatureLevels } from './feature-level.ts';
+
+const defaultHoldHours = 7 * 24;
+
+export interface UpgradeHold {
+  /** The level of the new release. */
+  readonly level: number;
+  /** The members that have not reported that level. */
+  readonly outdated: readonly string[];
+  readonly offline: readonly string[];
+  /** When the period ends. Undefined while a member is outdated, or if the period is unlimited. */
+  readonly untilMs: number | undefined;
+  readonly message: string;
+}
+
+/** Leaves out Members without a host: those that are only declared, and those that a cluster restore left behind. */
+export function listJoined(members: readonly Member[]): readonly Member[] {
+  return members.filter(({ status }) => status?.id !== undefined || isTrue(status, 'Online'));
+}
+
+/** Returns 0 for a member that has not reported yet, because it could run any release. */
+export function newestLevelOf({ status }: Member): number {
+  return status?.featureLevels?.newest ?? 0;
+}
+
+/** Returns what keeps the cluster below `level`. */
+export function assessHold(
+  { spec, status }: Cluster,
+  members: readonly Member[],
+  level: number,
+): UpgradeHold {
+  const joined = listJoined(members);
+  const outdated = joined
+    .filter((member) => newestLevelOf(member) < level)
+    .map(nameOf)
+    .toSorted();
+  const offline = joined
+    .filter((member) => !isTrue(member.status, 'Online'))
+    .map(nameOf)
+    .toSorted();
+  const hours = spec?.upgradeHold?.hours ?? defaultHoldHours;
+  const sinceMs = Math.max(...joined.map((member) => Date.parse(member.status?.featureLevels?.since ?? '')));
+  const hasEnd = outdated.length === 0 && hours >= 0 && Number.isFinite(sinceMs);
+  const hold = { level, outdated, offline, untilMs: hasEnd ? sinceMs + hours * 3_600_000 : undefined };
+  return { ...hold, message: `the feature level is held at ${status?.featureLevel} ${describeEnd(hold)}` };
+}
+
+function describeEnd({ outdated, offline, untilMs }: Omit<UpgradeHold, 'message'>): string {
+  if (outdated.length > 0) return `while a member runs the previous release: ${outdated.join(', ')}`;
+  const end = `until ${untilMs === undefined ? 'the upgrade is finished' : formatTimestamp(untilMs)}`;
+  return offline.length === 0 ? end : `${end}, and while a member is offline: ${offline.join(', ')}`;
+}
+
+function nameOf({ metadata }: Member): string {
+  return metadata.name;
+}
+
+export interface HoldReport extends UpgradeHold {
+  readonly waiting: readonly string[];
+  readonly advice: string;
+}
+
+/** For clients. Reads the members too, because `status.upgradeHold` is missing or stale under a leader of 0.4.0. */
+export function findHold(cluster: Cluster | undefined, members: readonly Member[]): HoldReport | undefined {
+  const { featureLevel = Infinity, upgradeHold } = cluster?.status ?? {};
+  const level = Math.max(...listJoined(members).map(newestLevelOf));
+  if (cluster === undefined || level <= featureLevel) return undefined;
+  const hold = assessHold(cluster, members, level);
+  const advice =
+    hold.outdated.length > 0
+      ? `upgrade the remaining members, then run: ${finishCommand}`
+      : `the previous release can still be installed; to end the hold now, run: ${finishCommand}`;
+  return { ...hold, waiting: upgradeHold?.waiting ?? [], advice };
+}
+
+/** Returns what a member reports in `status.featureLevels`. Every release replaces that field, so a downgrade resets `since`. */
+export function reportLevels(
+  own: FeatureLevels,
+  reported: MemberStatusFeatureLevels | undefined,
+  cluster: Cluster | undefined,
+  nowMs: number,
+): MemberStatusFeatureLevels {
+  const { featureLevel = Infinity, upgradeHold } = cluster?.status ?? {};
+  if (own.newest <= Math.max(featureLevel, lastAutomaticLevel)) return { ...own };
+  // A leader of 0.4.0 raises the level to what the members last reported, unless `upgradeHold` makes that write invalid.
+  if (featureLevel <= lastAutomaticLevel && upgradeHold === undefined)
+    return { ...own, newest: lastAutomaticLevel };
+  const since = reported?.newest === own.newest ? reported.since : undefined;
+  return { ...own, since: since ?? formatTimestamp(nowMs) };
+}

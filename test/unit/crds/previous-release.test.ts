@@ -1,0 +1,69 @@
+import assert from 'node:assert/strict';
+import { globSync, readFileSync } from 'node:fs';
+import path from 'node:path';
+import { gunzipSync } from 'node:zlib';
+
+import { root } from '../../../scripts/root.ts';
+import { describeFields } from '../../../scripts/surface/read-surface.ts';
+import { ownFeatureLevels } from '../../../src/api/cluster/feature-level.ts';
+import { novelties } from '../../../src/apiserver/admission/feature-level.ts';
+import { definitionPrefix } from '../../../src/apiserver/registry/storage-key.ts';
+import { readBackup } from '../../../src/consensus/backup/read-backup.ts';
+import { readCrds } from '../../../src/manifests/sync-definitions.ts';
+import { previousCommit } from '../../support/bare-hosts/previous-release.ts';
+
+/** New fields that may be written while the level is held, each with the reason why the previous release may ignore it. */
+const harmless: Readonly<Record<string, string>> = {
+  'Cluster.spec.upgradeHold': 'it only ends a hold, which needs a leader of this release',
+  'Cluster.status.upgradeHold': 'clients compare it with the Members',
+  'Member.status.featureLevels.since': 'the previous release removes it',
+};
+
+/** Such as `Instance.spec.devices.*.type=nic`. */
+function listFields(definitions: readonly unknown[]): readonly string[] {
+  return (definitions as Parameters<typeof describeFields>[0][]).flatMap((definition) =>
+    (describeFields(definition)[1]?.[1] ?? []).map(
+      (field) => definition.spec.names.kind + field.replaceAll('[]', '.*'),
+    ),
+  );
+}
+
+describe('crds: compatibility with the previous release', function () {
+  this.timeout(30_000);
+
+  it('refuses every new kind, field and value while the feature level is held', async () => {
+    const fixture = path.join(root, 'test/fixtures/releases', previousCommit.slice(0, 8), 'backup.tar.gz');
+    const { entries } = readBackup(gunzipSync(readFileSync(fixture)));
+    const stored = entries.filter(({ key }) => key.startsWith(definitionPrefix));
+    const known = new Set(
+      listFields(stored.map(({ value }): unknown => JSON.parse(Buffer.from(value).toString()))),
+    );
+    const added = listFields(await readCrds(path.join(root, 'crds'))).filter((field) => !known.has(field));
+    const refused = novelties
+      .filter(([level]) => level === ownFeatureLevels.newest)
+      .map(([, { kind }, ...steps]) => [kind, ...steps]);
+    const covering = [...refused, ...Object.keys(harmless).map((field) => field.split('.'))];
+    const isCovered = (names: readonly string[]): boolean =>
+      covering.some((steps) =>
+        steps.every((step, at) => (step instanceof RegExp ? step.test(names[at] ?? '') : step === names[at])),
+      );
+    assert.deepEqual(
+      added.filter((field) => !isCovered(field.split(/[.=]/))),
+      [],
+    );
+    assert.deepEqual(
+      Object.keys(harmless).filter((field) => !added.includes(field)),
+      [],
+    );
+  });
+
+  it('compares the feature level only through api/cluster/features.ts, and in the code of the hold', () => {
+    const comparison = /featureLevel( \?\? \w+\))? [<>]|[<>]=? [\w.?]*featureLevel\b(?<!=> [\w.?]*)/;
+    const allowed = /\/(features|upgrade-hold|sync-definitions)\.ts$/;
+    const files = globSync(path.join(root, 'src/**/*.ts')).filter((file) => !allowed.test(file));
+    assert.deepEqual(
+      files.filter((file) => comparison.test(readFileSync(file, 'utf8'))),
+      [],
+    );
+  });
+});
