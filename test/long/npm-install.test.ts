@@ -122,7 +122,8 @@ describe('long: install with npm', function () {
     });
 
     it('founds a member and runs a command in a container', async () => {
-      await bootAndLaunch();
+      // An upgrade installs it, and the booted host has no mirror.
+      await bootAndLaunch('apt-get install -y dpkg-repack');
       // lxcfs' unit does not start on a test host, which systemd takes for a container.
       assert.match(await host.run('systemctl show --property=ExecStart lxcfs'), /--enable-loadavg/);
       await host.run('type qemu-system-x86_64');
@@ -156,6 +157,17 @@ describe('long: install with npm', function () {
         (await host.try(`${inProject}; ${older}`, slow)).stderr,
         /has Muster 99\.0\.0, which is newer/,
       );
+    });
+
+    it('goes back to the package that the setup has kept', async () => {
+      const container = await describeContainers(host);
+      await host.run('apt-get install -y --allow-downgrades /var/lib/muster-release/previous/*.deb', slow);
+      await eventually('the instance', 60_000, () => host.run('muster exec web -- true'));
+      assert.equal(
+        await host.run('/var/lib/muster-release/running/build/bin/musterd --version'),
+        `${readVersion()}\n`,
+      );
+      assert.equal(await describeContainers(host), container);
     });
 
     it('is removed, and leaves only the audit log', async () => {

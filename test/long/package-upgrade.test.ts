@@ -33,6 +33,7 @@ describe('long: three members go from the package of the release before to this 
   const [first] = hosts;
   const servers = hosts.map(({ address }) => `https://${address}:8443`);
   let previous: string;
+  let oldPackage: string;
   let newPackage: string;
 
   const ask = (server: string, ...words: readonly string[]): Promise<string> => {
@@ -56,10 +57,10 @@ describe('long: three members go from the package of the release before to this 
 
   before(async () => {
     previous = await ensurePreviousRelease();
-    const old = await buildPackages(target, previous, path.join(previous, 'build', 'packages'));
+    oldPackage = (await buildPackages(target, previous, path.join(previous, 'build', 'packages'))).muster;
     newPackage = (await buildPackages(target)).muster;
     await lab.create(hosts.length);
-    await Promise.all(hosts.map((host) => host.install([old.muster])));
+    await Promise.all(hosts.map((host) => host.install([oldPackage])));
     await formCluster(hosts);
     await importBusybox(first);
     for (const { name } of hosts) await first.run(`muster launch busybox on-${name} --target ${name}`);
@@ -70,10 +71,10 @@ describe('long: three members go from the package of the release before to this 
   });
   after(() => lab.remove());
 
-  async function upgrade(host: BareHost): Promise<void> {
-    await host.install([newPackage]);
-    await eventually(`${host.name} online with the new release`, waitMs, async () => {
-      assert.equal(await readMember(host), `Online ${readVersion()}`);
+  async function install(host: BareHost, file = newPackage, version = readVersion()): Promise<void> {
+    await host.install([file]);
+    await eventually(`${host.name} online with ${version}`, waitMs, async () => {
+      assert.equal(await readMember(host), `Online ${version}`);
       await kubectl('exec', `on-${host.name}`, '--', 'true');
     });
     // Two releases work together, and not only for a moment.
@@ -112,7 +113,7 @@ describe('long: three members go from the package of the release before to this 
       // The leader last: until then new members live with the kinds and roles of the old release.
       for (const host of hosts.toReversed()) {
         assert.equal(await readLevel(), level);
-        await upgrade(host);
+        await install(host);
       }
     } finally {
       end.abort();
@@ -138,10 +139,22 @@ describe('long: three members go from the package of the release before to this 
     assert.equal(written?.length, writes.requestCount);
   });
 
-  it('raises the feature level', () =>
-    eventually('the new level', waitMs, async () => {
-      assert.equal(await readLevel(), ownFeatureLevels.newest);
-    }));
+  it('goes back to the previous package, and forward again, without stopping an instance', async () => {
+    const containers = await Promise.all(hosts.map(describeContainers));
+    for (const host of hosts) await install(host, oldPackage, await readVersionOf(previous));
+    for (const host of hosts) await install(host);
+    assert.equal(await readLevel(), ownFeatureLevels.newest - 1);
+    assert.deepEqual(await Promise.all(hosts.map(describeContainers)), containers);
+  });
+
+  it('refuses the previous package after the upgrade is finished, and stops nothing', async () => {
+    await first.run('muster cluster upgrade --finish');
+    assert.equal(await readLevel(), ownFeatureLevels.newest);
+    const describeHost = () => hosts[1].run('systemctl show -p MainPID muster; dpkg --list muster');
+    const before = await describeHost();
+    await assert.rejects(hosts[1].install([oldPackage]), /cannot downgrade to .*its upgrade is finished/);
+    assert.equal(await describeHost(), before);
+  });
 
   it('serves the kinds of this release through every member', async () => {
     for (const { metadata, spec } of await readCrds(path.join(root, 'crds')))
