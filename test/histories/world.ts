@@ -38,6 +38,8 @@ export interface World {
   /** The pool for a disk that is meant to be shared. */
   readonly sharedPool: string;
   readonly gitUrl: string;
+  /** The newest feature level with which each member starts. Default: that of this release. */
+  readonly levels: Map<string, number>;
   /** How long the cluster may take to converge, and for how long it must then write nothing. */
   readonly bounds: { readonly convergeMs: number; readonly quietMs: number };
 

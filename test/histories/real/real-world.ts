@@ -29,6 +29,7 @@ export class RealWorld implements World, AsyncDisposable {
   readonly observer = new Observer();
   readonly directory: string;
   readonly sharedPool = 'local';
+  readonly levels: World['levels'];
   readonly gitUrl: string;
   readonly bounds = { convergeMs: 4 * 60_000, quietMs: 20_000 };
   readonly #cluster: TestCluster;
@@ -45,7 +46,13 @@ export class RealWorld implements World, AsyncDisposable {
   #lastCommit: Promise<unknown> = Promise.resolve();
   #requests = 0;
 
-  constructor(cluster: TestCluster, repository: TestRepository, logDirectory: string) {
+  constructor(
+    cluster: TestCluster,
+    repository: TestRepository,
+    logDirectory: string,
+    levels: World['levels'],
+  ) {
+    this.levels = levels;
     this.directory = cluster.lab.spec.directory;
     this.gitUrl = repository.url;
     this.#cluster = cluster;
@@ -182,7 +189,10 @@ export class RealWorld implements World, AsyncDisposable {
     await this[Symbol.asyncDispose]();
     await move(inLab, aside);
     const words = [path.join(inLab, 'backups'), '--id', id];
+    // The commands that restore and join inherit it.
+    process.env['MUSTER_ARTIFICIAL_FEATURE_LEVEL'] = `${this.levels.get('n1') ?? ''}`;
     await restoreOnNewHosts(this.#cluster, words, members.length, () => move(aside, inLab));
+    delete process.env['MUSTER_ARTIFICIAL_FEATURE_LEVEL'];
     this.#hosts = new Hosts(this.#cluster);
     await this.open();
   }

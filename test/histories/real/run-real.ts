@@ -24,18 +24,23 @@ const sceneMs = 120_000;
 /** Runs a history on three fresh members, and removes them. Their logs stay in `logDirectory`, if one is given. */
 export async function runReal(actions: Actions, history: History, logDirectory?: string): Promise<Verdict> {
   await using stack = new AsyncDisposableStack();
+  const levels = new Map<string, number>();
   const program = musterdProgram();
   const cluster = await startTestCluster({
     name: 'explore',
     subnet: 249,
     members: members.length,
-    runtime: (member) => ({ program, launcher: mountingPools(member) }),
+    runtime: (member) => ({
+      program,
+      launcher: mountingPools(member),
+      environment: { MUSTER_ARTIFICIAL_FEATURE_LEVEL: `${levels.get(member.name) ?? ''}` },
+    }),
   });
   stack.defer(() => removeCluster(cluster));
   const git = stack.use(await startGitServer({ host: `${describeNetwork(cluster.lab.spec)}.1` }));
   const logs = logDirectory ?? path.join(cluster.directory, 'logs');
   await mkdir(logs, { recursive: true });
-  const world = stack.use(new RealWorld(cluster, await git.create('shop'), logs));
+  const world = stack.use(new RealWorld(cluster, await git.create('shop'), logs, levels));
   await world.open();
   await setScene(new Run(world), [await provideListeningImage(cluster.lab.member(1))], 'incremental');
   const { observer } = world;

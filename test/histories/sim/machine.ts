@@ -3,7 +3,7 @@ import path from 'node:path';
 import type { GitFetcher } from '../../../src/api/cluster/git.ts';
 import { systemClock } from '../../../src/base/clock.ts';
 import type { Logger } from '../../../src/base/logger.ts';
-import { openStore } from '../../../src/daemon/backup/open-store.ts';
+import { readBackup } from '../../../src/consensus/backup/read-backup.ts';
 import { readFeatureLevels } from '../../../src/daemon/feature-levels.ts';
 import { findReleasePaths } from '../../../src/daemon/run/paths.ts';
 import { startMember } from '../../../src/daemon/run/run-member.ts';
@@ -21,6 +21,7 @@ import { commands } from './run-command.ts';
 export interface Site {
   readonly directory: string;
   readonly raft: Raft;
+  readonly levels: ReadonlyMap<string, number>;
   readonly git: GitFetcher;
   readonly random: Random;
   readonly logger: Logger;
@@ -59,7 +60,7 @@ export class Machine {
 
   async start(): Promise<void> {
     if (this.daemon !== undefined) return;
-    const { raft, git, logger } = this.#site;
+    const { raft, git, levels, logger } = this.#site;
     const daemon = new Daemon(this);
     [this.isOn, this.daemon] = [true, daemon];
     const dataDir = describeDataDir(this.dataDirectory);
@@ -75,7 +76,10 @@ export class Machine {
         manifests: [],
         drivers: 'sim',
         version: '0.0.0',
-        featureLevels: readFeatureLevels(),
+        featureLevels: {
+          ...readFeatureLevels(),
+          newest: levels.get(this.name) ?? readFeatureLevels().newest,
+        },
         platform: {
           openBroker: () => ({ ...commands, close: () => undefined }),
           openConsensus: () => Promise.resolve(new Replica(daemon, raft).open()),
@@ -83,7 +87,7 @@ export class Machine {
           openHost: (_drivers, deps) => this.kernel.openHost(deps, daemon),
           useProxySettings: () => new DisposableStack(),
           openLxdSocket: () => Promise.resolve(),
-          tryStore: (_context, _directory, archive) => Promise.try(() => void openStore(archive)),
+          tryStore: (_context, _directory, archive) => Promise.try(() => void readBackup(archive)),
         },
       }),
     );

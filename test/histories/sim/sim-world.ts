@@ -10,12 +10,12 @@ import type { KubernetesObject } from '../../../src/api/meta.ts';
 import { eventPrefix, prefixOf } from '../../../src/apiserver/registry/storage-key.ts';
 import { openBackup } from '../../../src/backup/open-backup.ts';
 import type { Logger } from '../../../src/base/logger.ts';
+import { readBackup } from '../../../src/consensus/backup/read-backup.ts';
 import { encodePeer, peersPrefix } from '../../../src/consensus/membership/peer-entry.ts';
 import { planEpoch } from '../../../src/consensus/recovery/found-epoch.ts';
 import type { Peer } from '../../../src/consensus/membership/membership.ts';
 import type { StoredEntry, WriteOperation } from '../../../src/consensus/store/store.ts';
 import { authorityFiles } from '../../../src/daemon/backup/backup-route.ts';
-import { openStore } from '../../../src/daemon/backup/open-store.ts';
 import { reviseMembers } from '../../../src/daemon/commands/cluster/revise-members.ts';
 import { reviseObjects } from '../../../src/daemon/commands/cluster/revise-objects.ts';
 import { readKubeconfig } from '../../../src/membership/client/read-kubeconfig.ts';
@@ -41,6 +41,7 @@ export class SimWorld implements World {
   readonly directory: string;
   readonly sharedPool = 'shared';
   readonly gitUrl = 'https://git.invalid/shop.git';
+  readonly levels = new Map<string, number>();
   readonly bounds = { convergeMs: 8 * 60_000, quietMs: 45_000 };
   /** A digest of the time and the keys of each commit. */
   readonly trace = createHash('sha256');
@@ -65,6 +66,7 @@ export class SimWorld implements World {
     const site = {
       directory: this.directory,
       raft: this.raft,
+      levels: this.levels,
       random: this.#random,
       logger: this.#logger,
       git: {
@@ -193,7 +195,7 @@ export class SimWorld implements World {
       { environment: {}, report: () => undefined },
       signal,
     );
-    const { entries, files } = openStore(await buffer(backup.directory.read(backup.index.store, signal)));
+    const { entries, files } = readBackup(await buffer(backup.directory.read(backup.index.store, signal)));
     const authority = {
       certPem: files.get(authorityFiles.certificate) ?? '',
       keyPem: files.get(authorityFiles.key) ?? '',
