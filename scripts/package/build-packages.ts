@@ -118,17 +118,20 @@ export async function stageSystem(stage: string): Promise<void> {
   // Not in /usr/lib/sysctl.d: there a trigger of Debian 13's systemd applies all files again, which lowers values raised by hand.
   const sysctls = '/etc/sysctl.d/40-muster.conf';
   await cp(path.join(packaging, 'sysctl.conf'), path.join(stage, sysctls));
+  const aptHook = '/etc/apt/apt.conf.d/40muster';
+  await cp(path.join(packaging, 'apt.conf'), path.join(stage, aptHook));
   for (const script of [
     'DEBIAN/postinst',
     'DEBIAN/prerm',
     'DEBIAN/postrm',
+    'usr/lib/muster/check-downgrade',
     'usr/lib/muster/raise-sysctls',
     'usr/lib/muster/take-up-release',
   ]) {
     await cp(path.join(packaging, path.basename(script)), path.join(stage, script));
     await chmod(path.join(stage, script), 0o755);
   }
-  await writeFile(path.join(stage, 'DEBIAN/conffiles'), `${sysctls}\n`);
+  await writeFile(path.join(stage, 'DEBIAN/conffiles'), `${aptHook}\n${sysctls}\n`);
 }
 
 /** Who answers for the package: as for Debian's own tools, and else the author of the last commit. */
