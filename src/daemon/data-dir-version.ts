@@ -30,7 +30,7 @@ const migrations: readonly Migration[] = [
       await migrateLeases(networks);
     },
   },
-  // Every level from 6 on has a version, because earlier releases and `packaging/prerm` refuse a downgrade by it.
+  // Every level from 6 on has a version, because earlier releases and `packaging/check-downgrade` refuse a downgrade by it.
   { level: 6 },
 ];
 

@@ -98,7 +98,7 @@ describe('cluster: upgrades', function () {
     await waitFor(['Online', 'Online', 'Offline'], 2);
     const { code, stderr } = await tryMuster(open(), ['cluster', 'upgrade', '--finish']);
     assert.equal(code, 2);
-    assert.match(stderr, /Member n3 is offline, and was not upgraded[^]*pass --yes/);
+    assert.match(stderr, /Member n3 is offline, and has not reported[^]*pass --yes/);
     await waitFor(['Online', 'Online', 'Offline'], 2);
     await runMuster(open(), ['cluster', 'upgrade', '--finish', '--yes']);
     await waitFor(['Online', 'Online', 'Offline'], 6);

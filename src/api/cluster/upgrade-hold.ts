@@ -4,6 +4,7 @@ import { formatTimestamp } from '../formats/timestamp.ts';
 import type { Cluster } from '../generated/cluster.ts';
 import type { Member, MemberStatusFeatureLevels } from '../generated/member.ts';
 import { finishCommand, lastAutomaticLevel, type FeatureLevels } from './feature-level.ts';
+import { listFeaturesBetween } from './features.ts';
 
 const defaultHoldHours = 7 * 24;
 
@@ -51,7 +52,7 @@ export function assessHold(
 }
 
 function describeEnd({ outdated, offline, untilMs }: Omit<UpgradeHold, 'message'>): string {
-  if (outdated.length > 0) return `while a member runs the previous release: ${outdated.join(', ')}`;
+  if (outdated.length > 0) return `until these members report the new release: ${outdated.join(', ')}`;
   const end = `until ${untilMs === undefined ? 'the upgrade is finished' : formatTimestamp(untilMs)}`;
   return offline.length === 0 ? end : `${end}, and while a member is offline: ${offline.join(', ')}`;
 }
@@ -68,14 +69,27 @@ export interface HoldReport extends UpgradeHold {
 /** For clients. Reads the members too, because `status.upgradeHold` is missing or stale under a leader of 0.4.0. */
 export function findHold(cluster: Cluster | undefined, members: readonly Member[]): HoldReport | undefined {
   const { featureLevel = Infinity, upgradeHold } = cluster?.status ?? {};
-  const level = Math.max(...listJoined(members).map(newestLevelOf));
+  const known =
+    featureLevel === lastAutomaticLevel && upgradeHold === undefined ? inferLevels(members) : members;
+  const level = Math.max(...listJoined(known).map(newestLevelOf));
   if (cluster === undefined || level <= featureLevel) return undefined;
-  const hold = assessHold(cluster, members, level);
+  const hold = assessHold(cluster, known, level);
   const advice =
     hold.outdated.length > 0
       ? `upgrade the remaining members, then run: ${finishCommand}`
       : `the previous release can still be installed; to end the hold now, run: ${finishCommand}`;
-  return { ...hold, waiting: upgradeHold?.waiting ?? [], advice };
+  return { ...hold, waiting: upgradeHold?.waiting ?? listFeaturesBetween(featureLevel, level), advice };
+}
+
+/** Under a leader of 0.4.0, only its version shows that a member is upgraded: see `reportLevels`. */
+function inferLevels(members: readonly Member[]): readonly Member[] {
+  const runs = ({ status }: Member, minor: string): boolean =>
+    status?.version?.startsWith(`${minor}.`) === true;
+  if (!members.some((member) => runs(member, '0.4'))) return members;
+  const featureLevels = { newest: lastAutomaticLevel + 1 };
+  return members.map((member) =>
+    runs(member, '0.5') ? { ...member, status: { ...member.status, featureLevels } } : member,
+  );
 }
 
 /** Returns what a member reports in `status.featureLevels`. Every release replaces that field, so a downgrade resets `since`. */

@@ -23,7 +23,6 @@ const finishMs = 60_000;
 /** Prints a note on standard error if the feature level is held, and the user may read that. */
 export async function printHold({ clusterApi, signal }: ClusterConnection): Promise<void> {
   const cluster = await clusterApi.get(clusters, place, signal).catch(ignoreReasons('Forbidden'));
-  if (cluster?.status?.upgradeHold === undefined) return;
   const hold = findHold(cluster, (await clusterApi.list(members, {}, signal)).items);
   if (hold === undefined) return;
   console.error(`Upgrade: ${hold.message}`);
@@ -45,9 +44,11 @@ export async function finishUpgrade(
   const { level, offline, outdated } = hold;
   for (const name of offline) {
     const release = outdated.includes(name)
-      ? 'was not upgraded. When it returns'
-      : 'may have been downgraded. If so';
-    console.error(`Member ${name} is offline, and ${release}, it is Blocked until you upgrade it.`);
+      ? 'has not reported the new release'
+      : 'was last seen with the new release';
+    console.error(
+      `Member ${name} is offline, and ${release}. If it returns with the previous one, it is Blocked until you upgrade it.`,
+    );
   }
   console.error(`At feature level ${level}, the previous release can no longer be installed.`);
   if (dryRun === true) return;
@@ -57,8 +58,16 @@ export async function finishUpgrade(
     !(await confirm(`Finish without ${offline.join(', ')}?`, '--yes'))
   )
     throw new UsageError('nothing was changed');
+  const earlier = (await connection.clusterApi.get(clusters, place, connection.signal))?.spec?.upgradeHold
+    ?.finish;
   await requestFinish(connection, { level, withoutMembers: offline.length === 0 ? null : offline });
-  if (wait !== false) await waitForLevel(connection, level);
+  console.error('Requested in spec.upgradeHold.finish of the Cluster.');
+  if (wait !== false)
+    await waitForLevel(
+      connection,
+      level,
+      earlier === undefined ? null : { withoutMembers: null, ...earlier },
+    );
 }
 
 function requireUpgradedMembers(connection: ClusterConnection): Promise<UpgradeHold | 'finished'> {
@@ -90,14 +99,18 @@ async function requestFinish(
   await clusterApi.mergePatch(clusters, place, { spec: { upgradeHold: { finish } } }, {}, signal);
 }
 
-async function waitForLevel(connection: ClusterConnection, level: number): Promise<void> {
+async function waitForLevel(
+  connection: ClusterConnection,
+  level: number,
+  earlier: object | null,
+): Promise<void> {
   const endMs = performance.now() + finishMs;
   await watchUntil(connection, clusters, place, async (cluster) => {
     const { featureLevel = 0, upgradeHold } = cluster?.status ?? {};
     if (level <= featureLevel) return true;
     if (performance.now() < endMs) return undefined;
     // Otherwise the level would rise at some later time, although the command has failed.
-    await requestFinish(connection, null);
+    await requestFinish(connection, earlier);
     throw new Error(
       `cannot finish the upgrade: ${upgradeHold?.message ?? 'the leader does not respond'}; try again`,
     );

@@ -1,8 +1,16 @@
 import { isDeepStrictEqual } from 'node:util';
+import { assessHold } from '../../api/cluster/upgrade-hold.ts';
 import type { Cluster } from '../../api/generated/cluster.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import type { Operation } from '../../api/generated/operation.ts';
-import { clusters, instances, operations, storageVolumes, transfers } from '../../api/generated/resources.ts';
+import {
+  clusters,
+  instances,
+  operations,
+  storageVolumes,
+  transfers,
+  members,
+} from '../../api/generated/resources.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
 import type { Transfer } from '../../api/generated/transfer.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
@@ -49,8 +57,9 @@ function followUpgrade(scenario: Scenario, after: Cluster, before: Cluster | und
 function followUpgradeHold(scenario: Scenario, after: Cluster, before: Cluster | undefined): void {
   const [held, wanted] = [before?.status?.upgradeHold, after.spec?.upgradeHold];
   if (held === undefined || isDeepStrictEqual(before?.spec?.upgradeHold, wanted)) return;
-  if (wanted?.hours !== 0 && wanted?.finish?.level !== held.level) return;
-  const message = `the feature level rises to ${held.level}, and the previous release can then no longer be installed`;
+  const { message: end } = assessHold(after, scenario.viewAfter().list(members), held.level);
+  const isEnding = wanted?.hours === 0 || wanted?.finish?.level === held.level;
+  const message = `${isEnding ? `the feature level rises to ${held.level}` : end}; after that, the previous release can no longer be installed`;
   scenario.note(after, { type: 'Change', message });
 }
 

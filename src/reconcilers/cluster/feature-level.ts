@@ -19,8 +19,8 @@ export interface FeatureLevelDeps {
   readonly isHeard: (member: string) => boolean;
 }
 
-/** The time that a returning member gets to report that it was downgraded, before the period can end the hold. */
-const reportMs = 60_000;
+/** The time that a returning member gets to report that it was downgraded. */
+const reportMs = 15_000;
 
 /** Raises the cluster's feature level, or reports why it is held. It never lowers the level. */
 export const featureLevelStep: Step<Draft<Cluster>, FeatureLevelDeps> = {
@@ -44,7 +44,11 @@ export const featureLevelStep: Step<Draft<Cluster>, FeatureLevelDeps> = {
 function findAllowedLevel(cluster: Cluster, members: readonly Member[], deps: FeatureLevelDeps): number {
   // A new cluster has no release to return to.
   if (cluster.status?.featureLevel === undefined) return findCommonLevel(members.filter(isOnline));
-  const isPresent = (member: Member): boolean => isOnline(member) && deps.isHeard(member.metadata.name);
+  const isPresent = (member: Member): boolean => {
+    const onlineMs =
+      deps.nowMs() - Date.parse(findCondition(member.status, 'Online')?.lastTransitionTime ?? '');
+    return isOnline(member) && deps.isHeard(member.metadata.name) && Math.abs(onlineMs) >= reportMs;
+  };
   const common = findCommonLevel(members);
   if (members.every(isPresent) && hasPeriodEnded(cluster, members, deps)) return common;
   const { level = 0, withoutMembers = [] } = cluster.spec?.upgradeHold?.finish ?? {};
@@ -62,8 +66,6 @@ function findCommonLevel(members: readonly Member[]): number {
 function hasPeriodEnded(cluster: Cluster, members: readonly Member[], deps: FeatureLevelDeps): boolean {
   if (cluster.spec?.upgradeHold?.hours === 0) return true;
   const { untilMs = Infinity } = assessHold(cluster, members, findCommonLevel(members));
-  const returnsMs = members.map(({ status }) =>
-    Date.parse(findCondition(status, 'Online')?.lastTransitionTime ?? ''),
-  );
-  return deps.nowMs() >= Math.max(untilMs, Math.max(deps.leadingSinceMs, ...returnsMs) + reportMs);
+  // After a power cut, every member is returning, although none was marked offline.
+  return deps.nowMs() >= Math.max(untilMs, deps.leadingSinceMs + 4 * reportMs);
 }

@@ -37,6 +37,8 @@ export function markUnreported(
       setCondition((member.status ??= {}), { type: straysCondition, ...straysNotReported }, nowMs);
       // The removal may have been cancelled in a lost write, and would delete the member's Ceph disks.
       Reflect.deleteProperty(member.spec.evacuation ?? {}, 'remove');
+      // The period of a held feature level starts again, because the other hosts may still have the previous release.
+      Reflect.deleteProperty(member.status.featureLevels ?? {}, 'since');
       // The annotation applied to an earlier recovery.
       Reflect.deleteProperty(member.metadata.annotations ?? {}, assumeNoStraysAnnotation);
       return { kind: 'put', key, value: Buffer.from(JSON.stringify(member)) };

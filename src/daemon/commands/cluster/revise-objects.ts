@@ -82,7 +82,12 @@ function forgetCopies(image: Image): Image {
 function endRequests({ spec, status, ...rest }: Cluster): Cluster {
   return {
     ...rest,
-    spec: { ...spec, shutdown: undefined, upgrade: undefined },
+    spec: {
+      ...spec,
+      shutdown: undefined,
+      upgrade: undefined,
+      upgradeHold: spec?.upgradeHold && { hours: spec.upgradeHold.hours },
+    },
     status: { ...status, wireGuardPeers: undefined },
   };
 }

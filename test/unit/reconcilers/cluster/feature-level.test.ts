@@ -107,7 +107,7 @@ describe('reconcilers/cluster/feature-level', () => {
       until: '2026-01-08T00:00:00Z',
     });
     assert.partialDeepStrictEqual((await reconcile({ before: 4, members: '5, 4' })).upgradeHold, {
-      message: 'the feature level is held at 4 while a member runs the previous release: n2',
+      message: 'the feature level is held at 4 until these members report the new release: n2',
       waiting: ['the trash'],
     });
     assert.equal((await reconcile(expired)).upgradeHold, undefined);
