@@ -17,7 +17,7 @@ import { differsIn } from '../runtime/what-changed.ts';
 import { notifiedKeys, periodicKeys } from '../runtime/key-stream.ts';
 import { createController, type Controller, type ControllerTools } from './controller.ts';
 import { isOtherHost } from './views/bookkeeping.ts';
-import { silentMs } from './views/database-view.ts';
+import { silentMs, type DatabaseControl } from './views/database-view.ts';
 import { onChange } from './views/wakers.ts';
 import type { World } from './views/world.ts';
 
@@ -39,7 +39,9 @@ export function createClusterController(
     clusterId,
     authority,
     leaderLevel,
-  }: Pick<ClusterDeps, 'clusterId' | 'leaderLevel'> & { readonly authority: AuthorityControl },
+    departures,
+  }: Pick<ClusterDeps, 'clusterId' | 'leaderLevel'> &
+    Pick<DatabaseControl, 'departures'> & { readonly authority: AuthorityControl },
   tools: ControllerTools,
 ): Controller {
   const { clusters, members, networks } = informers;
@@ -49,8 +51,9 @@ export function createClusterController(
     leadingSinceMs: tools.clock.now(),
     isHeard(member) {
       const { isHeard, ms } = database.silenceOf(member);
-      return isHeard && ms < silentMs;
+      return isHeard && ms < silentMs && !departures.names.has(member);
     },
+    announce: (cluster, message) => tools.events.record(cluster, 'Normal', 'FeatureLevelRaised', message),
     nowMs: () => tools.clock.now(),
     exchange: () => authority.exchange(),
     memberNames: () => authority.memberNames(),

@@ -116,7 +116,11 @@ export function createControllers(deps: ControllersDeps): Controllers {
   const fenceAgents = createFenceAgents(clusterApi, deps.runHook);
   const controllers = [
     createRoleController(world, database, tools),
-    createClusterController(world, { clusterId, authority, leaderLevel: deps.leaderLevel }, tools),
+    createClusterController(
+      world,
+      { clusterId, authority, leaderLevel: deps.leaderLevel, departures: database.departures },
+      tools,
+    ),
     createMemberController(
       world,
       {

@@ -14,6 +14,8 @@ export interface UpgradeHold {
   /** The members that have not reported that level. */
   readonly outdated: readonly string[];
   readonly offline: readonly string[];
+  /** The spec asks for the end of the hold. */
+  readonly isFinishing: boolean;
   /** When the period ends. Undefined while a member is outdated, or if the period is unlimited. */
   readonly untilMs: number | undefined;
   readonly message: string;
@@ -46,12 +48,23 @@ export function assessHold(
     .toSorted();
   const hours = spec?.upgradeHold?.hours ?? defaultHoldHours;
   const sinceMs = Math.max(...joined.map((member) => Date.parse(member.status?.featureLevels?.since ?? '')));
-  const hasEnd = outdated.length === 0 && hours >= 0 && Number.isFinite(sinceMs);
-  const hold = { level, outdated, offline, untilMs: hasEnd ? sinceMs + hours * 3_600_000 : undefined };
+  const isFinishing = hours === 0 || spec?.upgradeHold?.finish?.level === level;
+  const hasEnd = !isFinishing && outdated.length === 0 && hours >= 0 && Number.isFinite(sinceMs);
+  const hold = {
+    level,
+    outdated,
+    offline,
+    isFinishing,
+    untilMs: hasEnd ? sinceMs + hours * 3_600_000 : undefined,
+  };
   return { ...hold, message: `the feature level is held at ${status?.featureLevel} ${describeEnd(hold)}` };
 }
 
-function describeEnd({ outdated, offline, untilMs }: Omit<UpgradeHold, 'message'>): string {
+function describeEnd({ outdated, offline, isFinishing, untilMs }: Omit<UpgradeHold, 'message'>): string {
+  if (isFinishing) {
+    const awaited = [...new Set([...outdated, ...offline])].join(', ') || 'their heartbeats';
+    return `only until every member is online with the new release, as spec.upgradeHold requests; waiting for ${awaited}`;
+  }
   if (outdated.length > 0) return `until these members report the new release: ${outdated.join(', ')}`;
   const end = `until ${untilMs === undefined ? 'the upgrade is finished' : formatTimestamp(untilMs)}`;
   return offline.length === 0 ? end : `${end}, and while a member is offline: ${offline.join(', ')}`;
@@ -74,10 +87,9 @@ export function findHold(cluster: Cluster | undefined, members: readonly Member[
   const level = Math.max(...listJoined(known).map(newestLevelOf));
   if (cluster === undefined || level <= featureLevel) return undefined;
   const hold = assessHold(cluster, known, level);
-  const advice =
-    hold.outdated.length > 0
-      ? `upgrade the remaining members, then run: ${finishCommand}`
-      : `the previous release can still be installed; to end the hold now, run: ${finishCommand}`;
+  const advice = hold.isFinishing
+    ? 'to keep the hold, remove that request with: kubectl edit cluster cluster'
+    : `the previous release can still be installed; to end the hold once all members are upgraded, run: ${finishCommand}`;
   return { ...hold, waiting: upgradeHold?.waiting ?? listFeaturesBetween(featureLevel, level), advice };
 }
 

@@ -51,7 +51,10 @@ export async function finishUpgrade(
     );
   }
   console.error(`At feature level ${level}, the previous release can no longer be installed.`);
-  if (dryRun === true) return;
+  if (dryRun === true) {
+    console.error('This is a dry run: nothing was changed.');
+    return;
+  }
   if (
     offline.length > 0 &&
     yes !== true &&
@@ -87,7 +90,7 @@ function requireUpgradedMembers(connection: ClusterConnection): Promise<UpgradeH
       ({ metadata, status }) => `${metadata.name} runs ${status?.version ?? 'an unknown release'}`,
     );
     throw new Error(
-      `cannot finish the upgrade: not every member supports feature level ${level} (${releases.join(', ')}); upgrade them first`,
+      `cannot finish the upgrade: not every member supports feature level ${level} (${releases.join(', ')}); upgrade the older members first`,
     );
   });
 }

@@ -112,7 +112,7 @@ async function cancel(
 ): Promise<void> {
   await clusterApi.mergePatch(clusters, { name: clusterName }, { spec: { upgrade: null } }, {}, signal);
   if (told === undefined || told.state === 'Completed') {
-    console.error('No upgrade is in progress.');
+    console.error('No upgrade is in progress. To undo one, install the previous package on each member.');
     return;
   }
   console.error('Upgrade cancelled; package updates that have started will finish.');

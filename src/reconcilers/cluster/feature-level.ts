@@ -15,8 +15,9 @@ export interface FeatureLevelDeps {
   /** The newest level of the leader's release. Just after a downgrade, its Member still shows a higher one. */
   readonly leaderLevel: number;
   readonly leadingSinceMs: number;
-  /** Whether this leader has had a heartbeat in the last seconds. The condition `Online` lags behind an outage. */
+  /** Whether this leader has had a heartbeat in the last seconds, and no notice of a stop. The condition `Online` lags behind an outage. */
   readonly isHeard: (member: string) => boolean;
+  readonly announce: (cluster: Cluster, message: string) => void;
 }
 
 /** The time that a returning member gets to report that it was downgraded. */
@@ -30,6 +31,8 @@ export const featureLevelStep: Step<Draft<Cluster>, FeatureLevelDeps> = {
     const allowed = Math.min(deps.leaderLevel, findAllowedLevel(draft, members, deps));
     const current = Math.max(status.featureLevel ?? 0, allowed);
     if (current === 0) return settled;
+    if (status.featureLevel !== undefined && status.featureLevel !== current)
+      deps.announce(draft, `the feature level rose from ${status.featureLevel} to ${current}`);
     status.featureLevel = current;
     status.upgradeHold = undefined;
     const level = Math.max(deps.leaderLevel, ...members.map(newestLevelOf));

@@ -48,6 +48,7 @@ async function reconcile({ before, members, hold, hours = 1, deps }: Case) {
     nowMs: () => nowMs,
     leaderLevel,
     leadingSinceMs: 0,
+    announce: () => undefined,
     isHeard: () => true,
   };
   await runStep(featureLevelStep, cluster, { ...defaults, ...deps });
@@ -110,6 +111,14 @@ describe('reconcilers/cluster/feature-level', () => {
       message: 'the feature level is held at 4 until these members report the new release: n2',
       waiting: ['the trash'],
     });
+    assert.partialDeepStrictEqual(
+      (await reconcile({ ...held, members: '6, 6 offline', hold: finish(6) })).upgradeHold,
+      {
+        until: undefined,
+        message:
+          'the feature level is held at 5 only until every member is online with the new release, as spec.upgradeHold requests; waiting for n2',
+      },
+    );
     assert.equal((await reconcile(expired)).upgradeHold, undefined);
   });
 });
