@@ -17,7 +17,7 @@ const table = {
   manifests: ['api', 'apiserver/schema', 'base', 'documents', 'runtime'],
   plan: [
     ...['api', 'apiserver', 'base', 'consensus', 'controllers', 'documents', 'hostagent', 'manifests'],
-    ...['reconcilers', 'runtime'],
+    ...['backup', 'operations', 'reconcilers', 'runtime'],
   ],
   backup: ['api', 'base', 'documents', 'runtime'],
   restore: ['api', 'backup', 'base', 'runtime'],
@@ -130,6 +130,12 @@ export default {
         pathNot: ['^src/apiserver/', '^src/consensus/', '^src/membership/authority/stored-rotation.ts$'],
       },
       to: { path: '^src/consensus/store/writable-store.ts$' },
+    },
+    {
+      name: 'one-freeze',
+      severity: 'error',
+      from: { path: '^src/', pathNot: '^src/hostagent/snapshot/' },
+      to: { path: '^src/hostagent/snapshot/(freeze-writers|take-together).ts$' },
     },
     ...webLayers.map(webLayer),
     {

@@ -74,6 +74,10 @@ spec:
                   message: replace and newPools need "items"
                 - rule: '!has(self.trashItem) || (has(self.of) && !has(self.schedule) && !has(self.isolated))'
                   message: trashItem needs "of", and excludes schedule and isolated
+                - rule: >-
+                    !has(self.snapshot) || (has(self.of) && self.of.kind == 'Instance' && !(has(self.to) || has(self.schedule) ||
+                    has(self.trashItem) || has(self.isolated) || has(self.keepVolumes)))
+                  message: snapshot needs an instance in "of", and excludes to, schedule, trashItem, isolated and keepVolumes
               properties:
                 backup:
                   description: The ID of the backup, as shown by "muster backup list".
@@ -133,6 +137,19 @@ spec:
                       type: string
                       maxLength: 253
                       pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                snapshot:
+                  description: Internal. Set by an Operation that restores an instance with its volumes from a Snapshot, not from a backup.
+                  type: object
+                  required: [name]
+                  properties:
+                    name:
+                      description: The name of the instance's Snapshot.
+                      type: string
+                      maxLength: 253
+                      pattern: ^[a-z0-9][a-z0-9.-]*$
+                    withSettings:
+                      description: Also restores the instance's settings.
+                      type: boolean
                 trashItem:
                   description: 'The TrashItem to restore from, instead of a backup. An Operation with the action RestoreTrash sets it.'
                   type: object

@@ -114,6 +114,9 @@ spec:
                 updateStrategy:
                   description: How a change of the template reaches the instances.
                   type: object
+                  x-kubernetes-validations:
+                    - rule: "!self.?withVolumes.orValue(false) || self.?type.orValue('') == 'InPlace'"
+                      message: withVolumes needs the type InPlace
                   properties:
                     type:
                       description: >-
@@ -123,6 +126,11 @@ spec:
                         stops. InPlace cannot change the image, the type or the pool.
                       type: string
                       enum: [Replace, InPlace]
+                    withVolumes:
+                      description: >-
+                        With InPlace, the snapshots include each instance's writable volumes, and a rollback restores those too.
+                        Default false.
+                      type: boolean
                     maxUnavailable:
                       description: >-
                         How many instances may be unavailable during a rollout: a number up to 1000, or a percentage of replicas,

@@ -536,6 +536,17 @@ spec:
                       type: string
                       maxLength: 64
                       pattern: ^([0-9]{1,9}[SMHdwmy]( +|$))*$
+                    withVolumes:
+                      description: Scheduled snapshots include the instance's writable volumes, at the same instant. Default false.
+                      type: boolean
+                    freezeSeconds:
+                      description: >-
+                        How long the instance may be frozen for any snapshot, backup or copy. One that needs longer is torn. Default 30
+                        for each disk of a container, and 7200 for each disk of a VM.
+                      type: integer
+                      format: int32
+                      minimum: 1
+                      maximum: 7200
                     whenStopped:
                       description: >-
                         Also takes snapshots while the instance is stopped. Default false. LXD: snapshots.schedule.stopped.
@@ -2640,6 +2651,27 @@ spec:
                           description: The copy contains all writes up to this time.
                           type: string
                           format: date-time
+                        shutdown:
+                          description: The request of the cluster's shutdown for which this copy was made, until the instance runs again.
+                          type: string
+                        capture:
+                          description: How its disks were captured.
+                          type: object
+                          properties:
+                            consistency:
+                              description: >-
+                                Instant: its disks are as they were at one instant. Hooks: the same, after the command in spec.backup.before.
+                                Torn: the instance ran again before the copy ended. Unknown, or absent: this was not recorded.
+                              type: string
+                              enum: [Hooks, Instant, Torn, Unknown]
+                            missingVolumes:
+                              description: The writable volumes that were attached, but were not captured at that instant.
+                              type: array
+                              maxItems: 1000
+                              items:
+                                description: The name of a StorageVolume.
+                                type: string
+                                maxLength: 253
                         lineage:
                           description: >-
                             Internal. Identifies the last restore and rebuild of the root disk before the copy. Absent if there
@@ -2680,6 +2712,9 @@ spec:
                           description: The copy contains all writes up to this time.
                           type: string
                           format: date-time
+                        shutdown:
+                          description: The request of the cluster's shutdown for which this copy was made, until the instance runs again.
+                          type: string
                         lineage:
                           description: >-
                             Internal. Identifies the last restore and rebuild of the root disk before the copy. Absent if there

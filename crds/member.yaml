@@ -520,6 +520,12 @@ spec:
                       description: The last step that it has completed.
                       type: string
                       enum: [PoolsClosed, CephStopped]
+                    armedLinks:
+                      description: The linked clusters that may take over, because they have not confirmed the shutdown.
+                      type: array
+                      items:
+                        description: The name of a ClusterLink.
+                        type: string
                     failed:
                       description: Whether the step failed. The member's log has the cause.
                       type: boolean

@@ -92,6 +92,11 @@ spec:
                       type: string
                       maxLength: 253
                       pattern: ^[a-z0-9][a-z0-9.-]*$
+                withVolumes:
+                  description: >-
+                    For Copy: also copies the instance's writable volumes, as NAME-VOLUME; default false. For Restore: brings back
+                    the snapshot's volumes too, all or none; default true for a snapshot that has volumes.
+                  type: boolean
                 withSettings:
                   description: >-
                     For Restore of an instance: also brings back the settings that the snapshot holds, before the disk. The

@@ -98,6 +98,17 @@ spec:
                       type: string
                       maxLength: 64
                       pattern: ^([0-9]{1,9}[SMHdwmy]( +|$))*$
+                    withVolumes:
+                      description: Scheduled snapshots include the instance's writable volumes, at the same instant. Default false.
+                      type: boolean
+                    freezeSeconds:
+                      description: >-
+                        How long the instance may be frozen for any snapshot, backup or copy. One that needs longer is torn. Default 30
+                        for each disk of a container, and 7200 for each disk of a VM.
+                      type: integer
+                      format: int32
+                      minimum: 1
+                      maximum: 7200
                     whenStopped:
                       description: >-
                         Also takes snapshots while the instance is stopped. Default false. LXD: snapshots.schedule.stopped.

@@ -189,6 +189,24 @@ spec:
                 request:
                   description: The last spec.run.request that was handled.
                   type: string
+                capture:
+                  description: How the last copies were captured, by the worst of them.
+                  type: object
+                  properties:
+                    consistency:
+                      description: >-
+                        Instant: its disks are as they were at one instant. Hooks: the same, after the command in spec.backup.before.
+                        Torn: the instance ran again before the copy ended. Unknown, or absent: this was not recorded.
+                      type: string
+                      enum: [Hooks, Instant, Torn, Unknown]
+                    missingVolumes:
+                      description: The writable volumes that were attached, but were not captured at that instant.
+                      type: array
+                      maxItems: 1000
+                      items:
+                        description: The name of a StorageVolume.
+                        type: string
+                        maxLength: 253
                 copiedAt:
                   description: The point in time of the oldest copy. Absent while something has no copy yet.
                   type: string

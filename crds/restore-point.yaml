@@ -95,6 +95,24 @@ spec:
                         type: integer
                         format: int64
                         minimum: 0
+                      capture:
+                        description: How its disk was captured.
+                        type: object
+                        properties:
+                          consistency:
+                            description: >-
+                              Instant: its disks are as they were at one instant. Hooks: the same, after the command in spec.backup.before.
+                              Torn: the instance ran again before the copy ended. Unknown, or absent: this was not recorded.
+                            type: string
+                            enum: [Hooks, Instant, Torn, Unknown]
+                          missingVolumes:
+                            description: The writable volumes that were attached, but were not captured at that instant.
+                            type: array
+                            maxItems: 1000
+                            items:
+                              description: The name of a StorageVolume.
+                              type: string
+                              maxLength: 253
                       missing:
                         description: True if its disk could not be saved, so that it cannot be restored from this backup.
                         type: boolean

@@ -51,6 +51,10 @@ spec:
         - name: Age
           type: date
           jsonPath: .metadata.creationTimestamp
+        - name: Consistency
+          type: string
+          description: Whether it is of one instant.
+          jsonPath: .status.capture.consistency
       schema:
         openAPIV3Schema:
           description: >-
@@ -90,6 +94,17 @@ spec:
                 - rule: '!has(self.group) || !(has(self.from) || has(self.image) || self.?stateful.orValue(false))'
                   fieldPath: .group
                   message: a snapshot in a group cannot have from, image or stateful
+                - rule: self.?withVolumes.orValue(false) == oldSelf.?withVolumes.orValue(false)
+                  fieldPath: .withVolumes
+                  message: withVolumes cannot be changed; create another snapshot
+                - rule: >-
+                    !self.?withVolumes.orValue(false) || (self.of.kind == 'Instance' && !(has(self.group) || has(self.from) ||
+                    has(self.image) || has(self.replaces) || self.?stateful.orValue(false)))
+                  fieldPath: .withVolumes
+                  message: withVolumes needs an instance, and excludes group, from, image, replaces and stateful
+                - rule: '!has(self.capture) || has(self.from) || has(self.image) || has(self.renamedFrom)'
+                  fieldPath: .capture
+                  message: capture needs from, image or renamedFrom
               properties:
                 of:
                   description: The instance or volume to snapshot. Cannot be changed.
@@ -185,6 +200,52 @@ spec:
                     type: string
                     maxLength: 253
                     pattern: ^[a-z0-9][a-z0-9.-]*$
+                withVolumes:
+                  description: >-
+                    Also takes a Snapshot of each writable volume of the instance, at the same instant. Those are restored and
+                    deleted together with this one. Default false. Cannot be changed.
+                  type: boolean
+                partOf:
+                  description: Internal. The uid of the Snapshot whose withVolumes has created this one.
+                  type: string
+                  maxLength: 64
+                capture:
+                  description: Internal. The status.capture of the original, if this snapshot was renamed, transferred or imported.
+                  type: object
+                  properties:
+                    consistency:
+                      description: >-
+                        Instant: its disks are as they were at one instant. Hooks: the same, after the command in spec.backup.before.
+                        Torn: the instance ran again before the copy ended. Unknown, or absent: this was not recorded.
+                      type: string
+                      enum: [Hooks, Instant, Torn, Unknown]
+                    missingVolumes:
+                      description: The writable volumes that were attached, but were not captured at that instant.
+                      type: array
+                      maxItems: 1000
+                      items:
+                        description: The name of a StorageVolume.
+                        type: string
+                        maxLength: 253
+                    volumes:
+                      description: The volumes that a restore brings back together with the root disk.
+                      type: array
+                      maxItems: 255
+                      items:
+                        description: One volume.
+                        type: object
+                        required: [name, snapshot]
+                        properties:
+                          name:
+                            description: The name of the StorageVolume.
+                            type: string
+                            maxLength: 253
+                            pattern: ^[a-z0-9][a-z0-9.-]*$
+                          snapshot:
+                            description: The name of its Snapshot.
+                            type: string
+                            maxLength: 253
+                            pattern: ^[a-z0-9][a-z0-9.-]*$
                 settings:
                   description: >-
                     The instance's settings, or the volume's config, when the Snapshot was created, as JSON. A restore with
@@ -236,9 +297,47 @@ spec:
                   type: integer
                   format: int64
                   minimum: 0
+                capture:
+                  description: What the member observed when it took the snapshot.
+                  type: object
+                  properties:
+                    consistency:
+                      description: >-
+                        Instant: its disks are as they were at one instant. Hooks: the same, after the command in spec.backup.before.
+                        Torn: the instance ran again before the copy ended. Unknown, or absent: this was not recorded.
+                      type: string
+                      enum: [Hooks, Instant, Torn, Unknown]
+                    missingVolumes:
+                      description: The writable volumes that were attached, but were not captured at that instant.
+                      type: array
+                      maxItems: 1000
+                      items:
+                        description: The name of a StorageVolume.
+                        type: string
+                        maxLength: 253
+                    volumes:
+                      description: The volumes that a restore brings back together with the root disk.
+                      type: array
+                      maxItems: 255
+                      items:
+                        description: One volume.
+                        type: object
+                        required: [name, snapshot]
+                        properties:
+                          name:
+                            description: The name of the StorageVolume.
+                            type: string
+                            maxLength: 253
+                            pattern: ^[a-z0-9][a-z0-9.-]*$
+                          snapshot:
+                            description: The name of its Snapshot.
+                            type: string
+                            maxLength: 253
+                            pattern: ^[a-z0-9][a-z0-9.-]*$
                 conditions:
                   description: >-
-                    Placed: it has a member. Ready: it has been taken and is available.
+                    Placed: it has a member. Ready: it has been taken and is available. VolumesRequested is False if a Snapshot
+                    for withVolumes was refused.
                   type: array
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys: [type]

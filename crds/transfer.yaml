@@ -265,6 +265,24 @@ spec:
                   description: Internal. When the current pass requested its snapshots, by this cluster's clock.
                   type: string
                   format: date-time
+                capture:
+                  description: How the disks of the last complete copy were captured.
+                  type: object
+                  properties:
+                    consistency:
+                      description: >-
+                        Instant: its disks are as they were at one instant. Hooks: the same, after the command in spec.backup.before.
+                        Torn: the instance ran again before the copy ended. Unknown, or absent: this was not recorded.
+                      type: string
+                      enum: [Hooks, Instant, Torn, Unknown]
+                    missingVolumes:
+                      description: The writable volumes that were attached, but were not captured at that instant.
+                      type: array
+                      maxItems: 1000
+                      items:
+                        description: The name of a StorageVolume.
+                        type: string
+                        maxLength: 253
                 copiedAt:
                   description: The point in time of the last complete copy, which contains all earlier writes.
                   type: string

@@ -171,6 +171,43 @@ spec:
                         description: Its spec.settings. Older snapshots lose theirs if all together exceed 256 KiB.
                         type: string
                         maxLength: 262144
+                      capture:
+                        description: Its status.capture.
+                        type: object
+                        properties:
+                          consistency:
+                            description: >-
+                              Instant: its disks are as they were at one instant. Hooks: the same, after the command in spec.backup.before.
+                              Torn: the instance ran again before the copy ended. Unknown, or absent: this was not recorded.
+                            type: string
+                            enum: [Hooks, Instant, Torn, Unknown]
+                          missingVolumes:
+                            description: The writable volumes that were attached, but were not captured at that instant.
+                            type: array
+                            maxItems: 1000
+                            items:
+                              description: The name of a StorageVolume.
+                              type: string
+                              maxLength: 253
+                          volumes:
+                            description: The volumes that a restore brings back together with the root disk.
+                            type: array
+                            maxItems: 255
+                            items:
+                              description: One volume.
+                              type: object
+                              required: [name, snapshot]
+                              properties:
+                                name:
+                                  description: The name of the StorageVolume.
+                                  type: string
+                                  maxLength: 253
+                                  pattern: ^[a-z0-9][a-z0-9.-]*$
+                                snapshot:
+                                  description: The name of its Snapshot.
+                                  type: string
+                                  maxLength: 253
+                                  pattern: ^[a-z0-9][a-z0-9.-]*$
                       storedName:
                         description: >-
                           Internal. The name of the Snapshot that took it.

@@ -115,7 +115,7 @@ int resize_disk(off_t wanted)
 	return error;
 }
 
-int copy_disk(const char *path, int caller)
+int copy_disk(const char *path, int caller, const char *marker)
 {
 	struct copy copy;
 	int error;
@@ -126,7 +126,9 @@ int copy_disk(const char *path, int caller)
 		pthread_rwlock_wrlock(&writing);
 		running_copy = clone_on_server(&copy) ? NULL : &copy;
 		pthread_rwlock_unlock(&writing);
+		close(creat(marker, 0600));
 		error = running_copy == NULL ? 0 : copy_rest(&copy, caller);
+		unlink(marker);
 		pthread_rwlock_wrlock(&writing);
 		running_copy = NULL;
 		pthread_rwlock_unlock(&writing);

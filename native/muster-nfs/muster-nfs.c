@@ -17,7 +17,7 @@
  *       Makes a joiner the holder; otherwise like serve.
  *   muster-nfs PLACE resize BYTES
  *   muster-nfs PLACE snapshot TO
- *       Fills the new disk TO with the present state, while writes continue.
+ *       Fills the new disk TO with the present state, while writes continue. PLACE.copying exists from when that state is fixed.
  *   muster-nfs PLACE stop DEVICE
  *       Detaches the loop device, unless that is "", releases the locks and removes PLACE. Exits with 3 if the device is open.
  */

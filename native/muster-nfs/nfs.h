@@ -46,7 +46,7 @@ int discard_disk(off_t length, off_t offset);
 int flush_disk(void);
 int hold_disk(int takeover_seconds);
 int resize_disk(off_t size);
-int copy_disk(const char *path, int caller);
+int copy_disk(const char *path, int caller, const char *marker);
 bool must_give_up_disk(void);
 void close_disk(void);
 

@@ -50,6 +50,8 @@ int ask(const char *place, const char *verb, const char *argument)
 	return error;
 }
 
+static char copy_marker[PATH_MAX];
+
 static void *obey(void *connection)
 {
 	struct order order;
@@ -62,7 +64,7 @@ static void *obey(void *connection)
 		else if (strcmp(order.verb, "resize") == 0)
 			error = resize_disk(atoll(order.argument));
 		else if (strcmp(order.verb, "copy") == 0)
-			error = copy_disk(order.argument, caller);
+			error = copy_disk(order.argument, caller, copy_marker);
 		else if ((is_stop = strcmp(order.verb, "stop") == 0)) {
 			close_disk();
 			error = 0;
@@ -131,6 +133,7 @@ void serve(const char *path, const char *place, bool is_joiner, int takeover_sec
 	pthread_t thread;
 	int ready = fork_until_ready(place), listener, nothing;
 	write_pid(place);
+	snprintf(copy_marker, sizeof copy_marker, "%s.copying", place);
 	if ((errno = open_disk(path, is_joiner, takeover_seconds)) == EAGAIN)
 		exit(EXIT_LOCKED);
 	if (errno != 0)

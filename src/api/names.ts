@@ -2,6 +2,8 @@
 export const instanceFinalizer = 'muster.dev/instance';
 /** Keeps a Snapshot until its member has removed it. */
 export const snapshotFinalizer = 'muster.dev/snapshot';
+/** Keeps a Snapshot with `spec.withVolumes` until the Snapshots of its volumes are deleted. */
+export const volumeSnapshotsFinalizer = 'muster.dev/volume-snapshots';
 /** Keeps a StorageVolume until its member has removed it. */
 export const volumeFinalizer = 'muster.dev/volume';
 /** Keeps a Transfer until its holds are released. */

@@ -36,6 +36,11 @@ export function bringsBack({ action }: Pick<OperationSpec, 'action'>): boolean {
   return action === 'RestoreBackup' || action === 'RestoreTrash';
 }
 
+/** Whether the operation restores a snapshot with its volumes. A BackupRestore does that too, because it can undo its work. */
+export function restoresVolumes({ action, withVolumes }: OperationSpec): boolean {
+  return action === 'Restore' && withVolumes === true;
+}
+
 /** Builds the restore of a backup or a trash item. `existing` is the object to overwrite, as the client has last seen it. */
 export function buildBackupOperation(
   namespace: string,

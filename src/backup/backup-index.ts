@@ -1,3 +1,4 @@
+import { type Capture, type Consistency, findFlaw } from '../api/capture/consistency.ts';
 import type { Image, ImageSpec } from '../api/generated/image.ts';
 import type { Instance } from '../api/generated/instance.ts';
 import type { StorageVolume } from '../api/generated/storage-volume.ts';
@@ -27,6 +28,8 @@ export interface BackupLabel {
   readonly checkedPart?: number | undefined;
   /** The backup's schedule selects namespaces or labels, so the backup does not contain every disk. */
   readonly isSelective?: true | undefined;
+  /** That of its worst disk. Absent in a backup of an earlier release, or without disks. */
+  readonly consistency?: Consistency | undefined;
 }
 
 /** The digest and size are those of the unencrypted content. */
@@ -57,6 +60,7 @@ export interface BackupItem extends Pick<ImageSpec, 'type'>, StoredFile, Subject
   readonly metadataBytes?: number | undefined;
   /** The object as it was when its disk was captured. Backups of release 0.2 have the object only in their copy of the store. */
   readonly object?: Image | Instance | StorageVolume | undefined;
+  readonly capture?: Capture | undefined;
 }
 
 export interface BackupIndex {
@@ -78,6 +82,13 @@ export function nameResticFile({ kind, namespace, name }: Omit<Subject, 'uid'>):
   return `${words[kind]}.${namespace}.${name}${kind === 'Image' ? '' : '.tar'}`;
 }
 
-export function listMissing({ missing }: Pick<BackupIndex, 'missing'>): string[] {
-  return missing.map((one) => `${nameSubject(one)}: ${one.reason}`);
+/** Lists what the backup has no sound copy of. With any entry, the backup is partial. */
+export function listMissing({ items, missing }: Pick<BackupIndex, 'items' | 'missing'>): string[] {
+  return [
+    ...missing.map((one) => `${nameSubject(one)}: ${one.reason}`),
+    ...items.flatMap((one) => {
+      const flaw = findFlaw(one.capture);
+      return flaw === undefined ? [] : `a sound copy of ${nameSubject(one)}: ${flaw}`;
+    }),
+  ];
 }

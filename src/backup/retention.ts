@@ -1,3 +1,4 @@
+import { isTorn } from '../api/capture/consistency.ts';
 import { keptBackups } from '../api/cluster/backup.ts';
 import type { BackupScheduleSpec } from '../api/generated/backup-schedule.ts';
 import type { BackupLabel } from './backup-index.ts';
@@ -13,7 +14,7 @@ const monthOf = ({ startedAt }: BackupLabel): string => startedAt.slice(0, 'YYYY
 
 /**
  * Returns the backups that no retention rule keeps once `current` is finished. `labels` describes all backups, newest first. A
- * partial backup never displaces a complete one, and `current` stays even if the clock was set back.
+ * partial backup never displaces a complete one, nor a torn one any other, and `current` stays even if the clock was set back.
  */
 export function listExpired(
   labels: readonly BackupLabel[],
@@ -28,16 +29,22 @@ export function listExpired(
   const oldestComplete = complete[keep - 1];
   const recent =
     oldestComplete === undefined ? finished : finished.slice(0, finished.indexOf(oldestComplete));
+  const partial = recent.filter(({ state }) => state === 'Partial');
+  const isUntorn = (label: BackupLabel): boolean => !isTorn(label);
   const byCalendar = (periodOf: (label: BackupLabel) => number | string, count: number): BackupLabel[] =>
     // The second pass also keeps a partial backup for each period that has no complete one.
     [complete, finished].flatMap((candidates) =>
       [...Map.groupBy(candidates, periodOf).values()]
         .slice(0, count)
-        .flatMap((period) => period.find(({ state }) => state === 'Complete') ?? period.slice(0, 1)),
+        .flatMap(
+          (period) =>
+            period.find(({ state }) => state === 'Complete') ?? period.find(isUntorn) ?? period.slice(0, 1),
+        ),
     );
   const kept = new Set([
     ...complete.slice(0, keep),
-    ...recent.filter(({ state }) => state === 'Partial').slice(0, keep),
+    ...partial.slice(0, keep),
+    ...partial.filter(isUntorn).slice(0, keep),
     ...byCalendar(dayOf, keepDaily),
     ...byCalendar(weekOf, keepWeekly),
     ...byCalendar(monthOf, keepMonthly),

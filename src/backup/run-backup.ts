@@ -1,7 +1,8 @@
+import { combineCaptures } from '../api/capture/consistency.ts';
 import type { BackupScheduleSpec } from '../api/generated/backup-schedule.ts';
 import { describeError } from '../base/describe-error.ts';
 import { BackupDirectory } from './backup-directory.ts';
-import { labelFormats, type BackupIndex, type BackupLabel } from './backup-index.ts';
+import { labelFormats, type BackupIndex, type BackupLabel, listMissing } from './backup-index.ts';
 import { createFullWriter, createIncrementalWriter } from './backup-writer.ts';
 import { listBackups, listSiblings } from './catalog.ts';
 import { chooseRepository } from './restic/choose-repository.ts';
@@ -90,7 +91,10 @@ function finishLabel(label: BackupLabel, { store, items, missing }: BackupIndex)
   const files = [store, ...items];
   const sizeBytes = files.reduce((sum, file) => sum + file.sizeBytes, 0);
   const addedBytes = store.restic && files.reduce((sum, { restic }) => sum + (restic?.addedBytes ?? 0), 0);
-  return { ...label, state: missing.length === 0 ? 'Complete' : 'Partial', sizeBytes, addedBytes };
+  const state = listMissing({ items, missing }).length === 0 ? 'Complete' : 'Partial';
+  const captures = items.filter(({ kind }) => kind !== 'Image').map(({ capture }) => capture);
+  const { consistency } = captures.length === 0 ? {} : combineCaptures(captures);
+  return { ...label, state, sizeBytes, addedBytes, consistency };
 }
 
 /**

@@ -197,7 +197,7 @@ async function save(
       }),
     AbortSignal.any([signal, cancelled.signal]),
   ).finally(repeat(clock, () => reportEveryMs, show));
-  return { ...one, ...saved, object: captured?.object };
+  return { ...one, ...saved, object: captured?.object, capture: captured?.snapshot?.status?.capture };
 }
 
 interface Lack {

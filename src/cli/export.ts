@@ -1,13 +1,12 @@
 import { open, rename, rm } from 'node:fs/promises';
-import type { SnapshotOf } from '../api/generated/snapshot.ts';
 import { systemCodeOf } from '../base/system-code-of.ts';
-import { exportArchive } from '../export/export-archive.ts';
+import { exportArchive, type ExportOrder } from '../export/export-archive.ts';
 import { sendContent } from '../runtime/send-content.ts';
 import type { ClusterConnection } from './shared/cluster-connection.ts';
 import { asClient, findSubresource, throwAsUsage } from './shared/export-routes.ts';
 import { openExport } from './import/open-export.ts';
 import { findScratchDirectory } from './import/scratch-file.ts';
-import { reportVolumes } from './instance/shared/attached-volumes.ts';
+import { reportVolumes, requireWithVolumes } from './instance/shared/attached-volumes.ts';
 import { getInstance } from './instance/shared/instance-access.ts';
 import { resolveOutputFile } from './shared/output-file.ts';
 import { openQuietProgress } from './shared/progress-line.ts';
@@ -18,12 +17,25 @@ export async function exportInstance(
   connection: ClusterConnection,
   name: string,
   target = `${name}.tar`,
-  { instanceOnly = false }: { readonly instanceOnly?: boolean },
+  {
+    instanceOnly = false,
+    withVolumes = false,
+  }: { readonly instanceOnly?: boolean; readonly withVolumes?: boolean },
 ): Promise<void> {
   const file = await resolveOutputFile(target);
   const instance = await getInstance(connection, name);
-  await reportVolumes(connection, instance, 'is not included; use "muster volume export" for it');
-  await download(connection, { kind: 'Instance', name }, !instanceOnly, file).catch(throwAsUsage);
+  if (withVolumes) await requireWithVolumes(connection, 'export');
+  else
+    await reportVolumes(
+      connection,
+      instance,
+      'is not included; pass --with-volumes, or use "muster volume export" for it',
+    );
+  await download(
+    connection,
+    { of: { kind: 'Instance', name }, withSnapshots: !instanceOnly, withVolumes },
+    file,
+  ).catch(throwAsUsage);
 }
 
 export async function exportVolume(
@@ -35,17 +47,20 @@ export async function exportVolume(
 ): Promise<void> {
   const { metadata } = await getVolume(connection, pool, name, flags);
   const of = { kind: 'StorageVolume', name: metadata.name } as const;
-  await download(connection, of, !volumeOnly, await resolveOutputFile(target)).catch(throwAsUsage);
+  await download(connection, { of, withSnapshots: !volumeOnly }, await resolveOutputFile(target)).catch(
+    throwAsUsage,
+  );
 }
 
 /** The file appears only when it is complete. */
 async function download(
   connection: ClusterConnection,
-  of: SnapshotOf,
-  withSnapshots: boolean,
+  order: Omit<ExportOrder, 'spoolDirectory'>,
   target: string,
 ): Promise<void> {
   const { endpoint, signal } = connection;
+  const { of, withSnapshots, withVolumes } = order;
+  const query = `snapshots=${String(withSnapshots)}${withVolumes === true ? '&volumes=true' : ''}`;
   const draft = `${target}.part`;
   using _draft = removeOnSignal(draft);
   try {
@@ -54,12 +69,8 @@ async function download(
     const path = await findSubresource(connection, of, 'export');
     const content: AsyncIterable<Buffer> =
       path === undefined
-        ? exportArchive(asClient(connection), { of, withSnapshots, spoolDirectory: findScratchDirectory() })
-        : await sendContent(
-            endpoint,
-            { method: 'GET', path: `${path}?snapshots=${String(withSnapshots)}` },
-            signal,
-          );
+        ? exportArchive(asClient(connection), { ...order, spoolDirectory: findScratchDirectory() })
+        : await sendContent(endpoint, { method: 'GET', path: `${path}?${query}` }, signal);
     let sizeBytes = 0;
     for await (const chunk of content) {
       await file.appendFile(chunk);
@@ -74,8 +85,9 @@ async function download(
       : cause;
   }
   await using written = await openExport(target);
-  const { instance, volume, snapshots } = written.index;
+  const { instance, volume, snapshots, volumes } = written.index;
+  const attached = volumes?.map(({ name }) => `, its volume ${name}`).join('') ?? '';
   console.error(
-    `Wrote ${target} with ${(instance ?? volume)?.name ?? ''} and ${snapshots.length} of its snapshots`,
+    `Wrote ${target} with ${(instance ?? volume)?.name ?? ''}${attached} and ${snapshots.length} of its snapshots`,
   );
 }

@@ -155,7 +155,7 @@ export function createControllers(deps: ControllersDeps): Controllers {
     createImageController(world, tools),
     createProfileController(world, tools),
     ...sharedKinds.map((kind) => createSharingController(kind, informers, clusterApi, tools)),
-    createSnapshotController(world, tools),
+    createSnapshotController(world, { ...tools, clusterApi }),
     createSnapshotScheduleController(
       'snapshot-schedule',
       withProfileSchedules(world),

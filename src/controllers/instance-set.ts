@@ -12,7 +12,7 @@ import { instanceSetLabel } from '../api/instance/set-marks.ts';
 import type { KubernetesObject } from '../api/meta.ts';
 import { keyBeside, keyOf, type Resource } from '../api/resource.ts';
 import { replicas, type ReplicasDeps } from '../reconcilers/instanceset/replicas.ts';
-import { rolloutSnapshotLabel } from '../reconcilers/instanceset/rollout-record.ts';
+import { rolloutSnapshotLabel } from '../api/capture/build-capture.ts';
 import type { Write } from '../reconcilers/instanceset/rollout-step.ts';
 import type { ClusterApi } from '../runtime/cluster-api.ts';
 import type { Informer } from '../runtime/informer.ts';

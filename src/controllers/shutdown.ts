@@ -4,9 +4,11 @@ import type { Instance } from '../api/generated/instance.ts';
 import { clusters as resource, instances as instanceResource } from '../api/generated/resources.ts';
 import { clusterName, controllerComponent } from '../api/names.ts';
 import { planShutdown } from '../reconcilers/cluster/shutdown.ts';
+import { planStandby } from '../reconcilers/healing/standby.ts';
 import { mergeKeys, ownKeys, relatedKeys } from '../runtime/key-stream.ts';
 import { commitDraft } from './commit-draft.ts';
 import type { Controller, ControllerTools } from './controller.ts';
+import { gatherStandbyFacts } from './healing/standby.ts';
 import { createKeyedController } from './keyed-controller.ts';
 import { viewBoot } from './views/maintenance-view.ts';
 import type { World } from './views/world.ts';
@@ -57,6 +59,8 @@ export function createShutdownController(
         members: members.list(),
         instances: instances.list(),
         bootOf,
+        findCopyProblem: (instance) =>
+          planStandby(instance, gatherStandbyFacts(world, instance, clock.now())).problem,
         outdatedRequest: atStart.request,
         nowMs: clock.now(),
       });

@@ -1,23 +1,27 @@
+import { isWritable, listWritableVolumes } from '../api/capture/with-volumes.ts';
 import type { Instance } from '../api/generated/instance.ts';
 import { snapshots as resource } from '../api/generated/resources.ts';
 import type { Snapshot } from '../api/generated/snapshot.ts';
 import type { StorageVolume } from '../api/generated/storage-volume.ts';
-import { formatKey, keyOf } from '../api/resource.ts';
+import { findClaim, isMoveClaim } from '../api/instance/claim.ts';
+import { formatKey, keyOf, keyBeside } from '../api/resource.ts';
 import { abandoned } from '../reconcilers/snapshot/abandoned.ts';
-import { expiry, type ExpiryDeps } from '../reconcilers/snapshot/expiry.ts';
-import { held, type HeldDeps } from '../reconcilers/snapshot/held.ts';
+import { expiry } from '../reconcilers/snapshot/expiry.ts';
+import { held } from '../reconcilers/snapshot/held.ts';
 import { following, placement, type PlacementDeps } from '../reconcilers/snapshot/placement.ts';
+import { type VolumePartsDeps, heldParts, volumeParts } from '../reconcilers/snapshot/volume-parts.ts';
+import type { ClusterApi } from '../runtime/cluster-api.ts';
 import type { InformerChange } from '../runtime/informer.ts';
 import { relatedKeys } from '../runtime/key-stream.ts';
 import { createController, type Controller, type ControllerTools } from './controller.ts';
 import { onAvailability } from './views/wakers.ts';
 import type { World } from './views/world.ts';
 
-type SnapshotDeps = ExpiryDeps & HeldDeps & PlacementDeps;
+type SnapshotDeps = PlacementDeps & VolumePartsDeps;
 
 export function createSnapshotController(
-  { informers, indexes, hasMember }: World,
-  tools: ControllerTools,
+  { informers, indexes, hasMember, references }: World,
+  tools: ControllerTools & { readonly clusterApi: ClusterApi },
 ): Controller {
   const { instances, snapshots, storageVolumes } = informers;
   const { clock, clusterApi } = tools;
@@ -26,6 +30,22 @@ export function createSnapshotController(
     getSource: ({ kind, name }) =>
       (kind === 'Instance' ? instances : storageVolumes).get(formatKey({ namespace, name })),
     nowMs: () => clock.now(),
+    listVolumes(name) {
+      const instance = instances.get(formatKey({ namespace, name }));
+      if (instance?.status?.imageDigest === undefined || isMoveClaim(findClaim(instance))) return undefined;
+      return listWritableVolumes(references.devicesOf(instance)).filter((attached) => {
+        const volume = storageVolumes.get(keyBeside(instance, attached));
+        return (
+          isWritable(volume) &&
+          volume?.status?.path !== undefined &&
+          volume.status.member === instance.status?.member
+        );
+      });
+    },
+    read: (name, signal) => clusterApi.get(resource, { namespace, name }, signal),
+    create: (snapshot, signal) => clusterApi.create(resource, snapshot, signal),
+    expire: ({ metadata }, expiresAt, signal) =>
+      clusterApi.mergePatch(resource, metadata, { spec: { expiresAt } }, {}, signal),
     remove: ({ metadata: { name, uid } }, signal) =>
       clusterApi.delete(resource, { namespace, name }, uid === undefined ? {} : { uid }, signal),
   });
@@ -42,8 +62,8 @@ export function createSnapshotController(
     {
       resource,
       informer: snapshots,
-      metadataSteps: [held],
-      statusSteps: [following, abandoned, placement, expiry],
+      metadataSteps: [held, heldParts],
+      statusSteps: [following, abandoned, placement, volumeParts, expiry],
       deletionSteps: [following],
       depsFor,
       // Once the snapshot is placed, its member reports `Ready`.

@@ -1,4 +1,6 @@
 import { apiError } from '../api/api-error.ts';
+import { withoutVolumes } from '../api/capture/consistency.ts';
+import { hasVolumes } from '../api/capture/with-volumes.ts';
 import { carryMarks } from '../api/carry-marks.ts';
 import { isTrue } from '../api/conditions.ts';
 import { diskEntry, maxIndexBytes, snapshotEntry, type ExportIndex } from '../api/formats/export-index.ts';
@@ -16,11 +18,14 @@ import { read, type Client } from '../restore/client.ts';
 import { startJob } from '../restore/restore-job.ts';
 import { outlastElection } from '../runtime/outlast-election.ts';
 import { exportDisk } from './export-disk.ts';
+import { exportVolumes } from './export-volumes.ts';
 import { formatIndex } from './index-entry.ts';
 
 export interface ExportOrder {
   readonly of: SnapshotOf;
   readonly withSnapshots: boolean;
+  /** Adds the instance's volumes, without their snapshots. */
+  readonly withVolumes?: boolean;
   /** The short name of a snapshot. The export then has the disk and settings of that time, and only earlier snapshots. */
   readonly at?: string | undefined;
   /** Where a packed disk is kept until its size is known. */
@@ -32,27 +37,44 @@ type Subject = Pick<ExportIndex, 'instance' | 'volume'>;
 /** Yields an export archive. The first chunk is empty, and signals that the API has authorized every step. */
 export async function* exportArchive(
   client: Client,
-  { of, withSnapshots, at, spoolDirectory }: ExportOrder,
+  { of, withSnapshots, withVolumes = false, at, spoolDirectory }: ExportOrder,
 ): AsyncGenerator<Buffer, void> {
   const all = withSnapshots || at !== undefined ? await listTaken(client, of) : [];
   const chosen = all.find((one) => shortNameOf(one) === at);
   if (at !== undefined && chosen === undefined)
     throw apiError('NotFound', `${nameSource(of)} has no ready snapshot ${at}`);
+  if (withVolumes && chosen !== undefined && !hasVolumes(chosen))
+    throw apiError('BadRequest', `snapshot ${chosen.metadata.name} was taken without volumes`);
   const subject = await readSubject(client, of, chosen);
   const earlier = chosen === undefined ? all : all.slice(0, all.indexOf(chosen));
   const taken = earlier.filter((one) => withSnapshots && !isLxdBackup(one));
   const job = startJob(client, 'export');
   try {
-    const now = chosen ?? (await takeTemporary(job, of));
+    const now = chosen ?? (await takeTemporary(job, of, withVolumes));
+    const whole = withVolumes
+      ? yield* exportVolumes(client, subject, now, spoolDirectory)
+      : { ...subject, capture: withoutVolumes(now.status?.capture) };
     const exported = [];
     for (const one of taken) {
       const [name, { expiresAt, description, settings }] = [shortNameOf(one), one.spec];
       const { disk } = yield* exportDisk(client, one, snapshotEntry(name), spoolDirectory);
-      exported.push({ name, expiresAt, description, settings, ...disk });
+      exported.push({
+        name,
+        expiresAt,
+        description,
+        settings,
+        capture: withoutVolumes(one.status?.capture),
+        ...disk,
+      });
     }
     const { disk, idCount } = yield* exportDisk(client, now, diskEntry, spoolDirectory);
     yield formatIndex(
-      { ...withIdCount(subject, idCount), disk, snapshots: limitSettings(exported, maxIndexBytes / 4) },
+      {
+        ...whole,
+        ...withIdCount(whole, idCount),
+        disk,
+        snapshots: limitSettings(exported, maxIndexBytes / 4),
+      },
       systemClock.now(),
     );
     yield tarEnd;

@@ -308,6 +308,8 @@ export const profileKeys: KeyTable = {
     'security.syscalls.intercept.mknod': flag('security', 'interceptMknod'),
     'security.syscalls.intercept.setxattr': flag('security', 'interceptSetxattr'),
     ...snapshotKeys,
+    'snapshots.freeze_timeout': integer('snapshots', 'freezeSeconds'),
+    'snapshots.schedule.volumes': flag('snapshots', 'withVolumes'),
     'snapshots.schedule.stopped': flag('snapshots', 'whenStopped'),
   },
 };

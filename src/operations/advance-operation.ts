@@ -1,9 +1,17 @@
 import { isApiError } from '../api/api-error.ts';
 import { formatTimestamp } from '../api/formats/timestamp.ts';
 import type { Operation, OperationStatus, OperationStatusOutcome } from '../api/generated/operation.ts';
-import { backupRestores, images, operations, restorePoints, snapshots } from '../api/generated/resources.ts';
+import {
+  backupRestores,
+  images,
+  operations,
+  restorePoints,
+  snapshots,
+  profiles,
+  storageVolumes,
+} from '../api/generated/resources.ts';
 import type { KubernetesObject } from '../api/meta.ts';
-import { bringsBack } from '../api/operation.ts';
+import { bringsBack, restoresVolumes } from '../api/operation.ts';
 import { readyCondition, reportCondition } from '../api/report-condition.ts';
 import type { Resource } from '../api/resource.ts';
 import { snapshotSources } from '../api/storage/snapshot-source.ts';
@@ -39,7 +47,7 @@ export async function advanceOperation(
   nowMs: number,
   signal: AbortSignal,
 ): Promise<OperationStatus> {
-  if (bringsBack(operation.spec))
+  if (bringsBack(operation.spec) || restoresVolumes(operation.spec))
     return report(operation, await advanceBackupRestore(clients.own, operation, nowMs, signal), nowMs);
   const isCleanup = operation.status?.outcome !== undefined;
   for (let writes = 1; ; writes += 1) {
@@ -48,7 +56,7 @@ export async function advanceOperation(
     // Delete the copy or Image that the operation created with the requester's permissions, because only an annotation
     // identifies it as the operation's result.
     const deletesResult = step.kind === 'delete' && step.object.kind !== snapshots.kind;
-    const isOwn = step.kind === 'handOver' || (isCleanup && !deletesResult);
+    const isOwn = step.kind === 'handOver' || ((isCleanup || step.kind === 'delete') && !deletesResult);
     try {
       await write(isOwn ? clients.own : clients.requester, step, operation.status?.requester?.name, signal);
     } catch (error) {
@@ -93,7 +101,12 @@ async function readFacts(
   const isOther =
     request !== undefined && request.uid !== metadata.uid && metadata.resourceVersion !== undefined;
   const isOrphaned = isOther && (await get(operations, request.name))?.metadata.uid !== request.uid;
-  return { operation, target: isThere ? found : undefined, snapshot, result, isOrphaned, nowMs };
+  const scope = { namespace: metadata.namespace ?? '' };
+  const beside = operation.spec.withVolumes === true && {
+    volumes: (await api.list(storageVolumes, scope, signal)).items,
+    profiles: (await api.list(profiles, scope, signal)).items,
+  };
+  return { operation, target: isThere ? found : undefined, snapshot, result, isOrphaned, nowMs, ...beside };
 }
 
 /** A change is conditional on the version that was planned with. */

@@ -30,7 +30,7 @@ export function nameRestoreFor({ metadata }: Operation): string {
 }
 
 /**
- * Plans the actions RestoreBackup and RestoreTrash. Each creates a BackupRestore that writes as the requester, and waits for it. Returns
+ * Plans the actions RestoreBackup, RestoreTrash, and Restore with volumes. Each creates a BackupRestore that writes as the requester, and waits for it. Returns
  * undefined if nothing is left to do.
  */
 export function planBackupRestore(facts: RestoreFacts): Step | undefined {
@@ -49,17 +49,18 @@ export function planBackupRestore(facts: RestoreFacts): Step | undefined {
 function planCreation(operation: Operation, point: RestorePoint | undefined): Step {
   const { metadata, spec, status } = operation;
   if (status?.applied === true) return fail('Deleted', 'an administrator cancelled the restore');
-  const { trashItem } = spec;
-  if (point === undefined && trashItem === undefined)
+  const { snapshot, trashItem, withSettings } = spec;
+  if ((point ?? trashItem ?? snapshot) === undefined)
     return fail('Deleted', `restore point ${spec.restorePoint ?? ''} was deleted`);
   const object: BackupRestore = {
     apiVersion: backupRestores.apiVersion,
     kind: backupRestores.kind,
     metadata: { name: nameRestoreFor(operation) },
     spec: {
-      backup: point?.metadata.name ?? trashItem?.name ?? '',
+      backup: point?.metadata.name ?? trashItem?.name ?? 'snapshot',
       schedule: point?.spec.schedule,
       ...(trashItem && { trashItem }),
+      ...(snapshot !== undefined && { snapshot: { name: snapshot, withSettings } }),
       of: { ...spec.of, namespace: metadata.namespace ?? '' },
       diskID: spec.diskID,
       to: spec.to && { name: spec.to.name },
@@ -97,7 +98,11 @@ function describeProgress({ status }: BackupRestore): string {
 function describeEnd({ metadata, spec, status }: BackupRestore): Step {
   if (status?.phase === 'Succeeded') return succeed(status.notes?.join('; '));
   const { reason, message = '' } = findCondition(status, readyCondition) ?? {};
-  if (reason === restoreRejectedReason || reason === restoreRefusedReason || spec.trashItem !== undefined)
+  if (
+    reason === restoreRejectedReason ||
+    reason === restoreRefusedReason ||
+    (spec.trashItem ?? spec.snapshot) !== undefined
+  )
     return fail(reason ?? 'RestoreFailed', message);
   if (reason === restoreNotStartedReason)
     return fail(reason, 'the disks are restored, but the instance may still be stopped');

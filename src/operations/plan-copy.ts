@@ -1,9 +1,9 @@
+import { buildCapture } from '../api/capture/build-capture.ts';
 import { findCondition, isTrue } from '../api/conditions.ts';
-import { formatTimestamp } from '../api/formats/timestamp.ts';
 import type { Image } from '../api/generated/image.ts';
 import type { Instance } from '../api/generated/instance.ts';
-import type { OperationTo } from '../api/generated/operation.ts';
-import { images, snapshots } from '../api/generated/resources.ts';
+import type { OperationTo, Operation } from '../api/generated/operation.ts';
+import { images } from '../api/generated/resources.ts';
 import { classifyProgress, findUnplaced } from '../api/instance/instance-progress.ts';
 import { withoutIdentity } from '../api/instance/without-history.ts';
 import type { KubernetesObject } from '../api/meta.ts';
@@ -11,14 +11,20 @@ import { patienceMs } from '../api/report-condition.ts';
 import { asObject } from '../base/json-object.ts';
 import { applyMergePatch } from '../base/merge-patch.ts';
 import { mergeDiff } from '../runtime/commit.ts';
-import { nameSnapshotFor, planSnapshotWait } from './plan-snapshot.ts';
-import { fail, follow, hasDisk, isInstance, succeed, type Facts, type Step, type Target } from './step.ts';
+import { nameSnapshotFor, planSnapshotWait, nameCaptureFor } from './plan-snapshot.ts';
+import { planVolumeCopies, withVolumeCopies } from './plan-volume-copies.ts';
+import {
+  fail,
+  follow,
+  hasDisk,
+  isInstance,
+  succeed,
+  type Facts,
+  type Step,
+  type Target,
+  createdByAnnotation,
+} from './step.ts';
 import { isGrantAwaited } from '../api/instance/awaited-grant.ts';
-
-/** An annotation on the object that an Operation has created, with the UID of that Operation. */
-export const createdByAnnotation = 'muster.dev/created-by-operation';
-/** The expiry of the temporary snapshot, longer than any operation. The snapshot is normally deleted when the operation ends. */
-const snapshotLifeMs = 8 * 86_400_000;
 
 /** Plans the actions Copy and Publish, which take a snapshot and create the result from it. */
 export function planCopy(facts: Facts): Step {
@@ -30,7 +36,7 @@ export function planCopy(facts: Facts): Step {
   if (result !== undefined && spec.to?.replace !== true)
     return fail('AlreadyExists', `${result.kind} "${result.metadata.name}" already exists`);
   if ((facts.snapshot ?? spec.snapshot) === undefined) return takeSnapshot(facts);
-  return planSnapshotWait(facts) ?? writeResult(facts);
+  return planSnapshotWait(facts) ?? planVolumeCopies(facts) ?? writeResult(facts);
 }
 
 /** Tracks the created copy or Image once it exists. From then on, the original may be deleted. */
@@ -50,10 +56,14 @@ function takeSnapshot(facts: Facts): Step {
   // Fails if there is no disk yet, because the snapshot would capture some later moment.
   if (isInstance(target) ? !hasDisk(target) : target.status?.member === undefined)
     return fail('NoDisk', 'it has no disk yet');
-  const metadata = { name: nameSnapshotFor(operation) ?? '', namespace: target.metadata.namespace ?? '' };
-  const spec = { of: operation.spec.of, expiresAt: formatTimestamp(nowMs + snapshotLifeMs) };
-  const object = { apiVersion: snapshots.apiVersion, kind: snapshots.kind, metadata, spec };
-  return { kind: 'create', object, ...(result === undefined && { dryRunFirst: buildResult(facts) }) };
+  const { of, withVolumes } = operation.spec;
+  const request = { ...nameCaptureFor(operation), namespace: target.metadata.namespace ?? '', nowMs };
+  const object = buildCapture({ ...request, spec: withVolumes === true ? { withVolumes } : {} }, of);
+  return {
+    kind: 'create',
+    object,
+    ...(result === undefined && withVolumes !== true && { dryRunFirst: buildResult(facts) }),
+  };
 }
 
 /** An Image that is replaced gets a new version. The old one serves until then. */
@@ -76,13 +86,27 @@ export function buildCopyTarget(target: Target, name: string, spec: object): Ope
   return { name, patch: asObject(mergeDiff(buildCopySpec(target), spec)) };
 }
 
+/** Returns the original with the disks that its copy would get. The patch has not been validated yet. */
+export function foreseeCopy<T extends Target>({ spec }: Operation, original: T): T {
+  const { devices, pool, profiles } = asObject(
+    applyMergePatch(buildCopySpec(original), spec.to?.patch ?? {}),
+  );
+  const changes = {
+    devices: asObject(devices),
+    pool,
+    profiles: Array.isArray(profiles) ? profiles : undefined,
+  };
+  return { ...original, spec: { ...original.spec, ...changes } };
+}
+
 /** The spec of a copy, before `spec.to.patch`. */
 function buildCopySpec({ spec }: Target): object {
   if ('pool' in spec) return { pool: spec.pool, size: spec.size, contentType: spec.contentType };
   return { ...withoutIdentity(spec), placement: undefined, running: false };
 }
 
-function buildResult({ operation, target }: Facts): KubernetesObject & { readonly spec: object } {
+function buildResult(facts: Facts): KubernetesObject & { readonly spec: object } {
+  const { operation, target } = facts;
   const {
     metadata: { uid = '', namespace = '' },
     spec: { action, to },
@@ -97,7 +121,7 @@ function buildResult({ operation, target }: Facts): KubernetesObject & { readonl
       metadata,
       spec: { source: { snapshot, compression: to?.compression }, type: (target as Instance).spec.type },
     }; // admission does not allow publishing a volume
-  const spec = asObject(applyMergePatch(buildCopySpec(target), to?.patch ?? {}));
+  const spec = withVolumeCopies(facts, asObject(applyMergePatch(buildCopySpec(target), to?.patch ?? {})));
   return { apiVersion, kind, metadata, spec: { ...spec, from: { kind: 'Snapshot', name: snapshot } } };
 }
 

@@ -1,3 +1,4 @@
+import { hasVolumes } from '../api/capture/with-volumes.ts';
 import { restoredByAnnotation } from '../api/cluster/backup.ts';
 import { findCondition, isTrue } from '../api/conditions.ts';
 import type { InstanceStatusOperation } from '../api/generated/instance.ts';
@@ -39,6 +40,8 @@ export function planErase(facts: Facts): Step {
   if (due !== undefined)
     return fail('RequestPending', `spec.${due} is pending; wait for it, or remove that field`);
   if (request !== undefined) return followMember(facts, request);
+  if (spec.withVolumes === undefined && hasVolumes(facts.snapshot))
+    return fail('HasVolumes', 'the snapshot has volumes; set spec.withVolumes of the Operation');
   const wait = planClaimWait(facts);
   if (wait !== undefined) return wait;
   return spec.action === 'Rebuild'

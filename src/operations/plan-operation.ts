@@ -6,6 +6,7 @@ import { nameSource } from '../api/storage/snapshot-source.ts';
 import { followCreated, isCreatedBy, planCopy } from './plan-copy.ts';
 import { planErase } from './plan-erase.ts';
 import { planForceStop, planRestart } from './plan-power.ts';
+import { listCreatedVolumes } from './plan-volume-copies.ts';
 import {
   fail,
   findHandedOver,
@@ -115,8 +116,8 @@ function planCleanup(facts: AnyFacts): Step | undefined {
 
 /** Waits until the incomplete result is gone, so that a retry can use its name. */
 function planRemoval(facts: AnyFacts): Step | undefined {
-  const { result: object } = facts;
-  if (object === undefined || !isCreatedBy(facts)) return undefined;
+  const object = isCreatedBy(facts) ? facts.result : listCreatedVolumes(facts)[0];
+  if (object === undefined) return undefined;
   if (object.metadata.deletionTimestamp !== undefined)
     return { kind: 'wait', message: `deleting ${object.metadata.name}` };
   // A copy inherits the protection of its original or of a profile.

@@ -2,11 +2,15 @@ import { restoredByAnnotation } from '../api/cluster/backup.ts';
 import type { Image } from '../api/generated/image.ts';
 import type { Instance, InstanceStatusOperation } from '../api/generated/instance.ts';
 import type { Operation, OperationStatusOutcome } from '../api/generated/operation.ts';
+import type { Profile } from '../api/generated/profile.ts';
 import type { Snapshot } from '../api/generated/snapshot.ts';
 import type { StorageVolume } from '../api/generated/storage-volume.ts';
 import { claimedReason, describeClaim, findClaim, isFinalClaim } from '../api/instance/claim.ts';
 import { classifyProgress, type Progress } from '../api/instance/instance-progress.ts';
 import type { KubernetesObject } from '../api/meta.ts';
+
+/** An annotation on the object that an Operation has created, with the UID of that Operation. */
+export const createdByAnnotation = 'muster.dev/created-by-operation';
 
 export type Target = Instance | StorageVolume;
 
@@ -18,6 +22,9 @@ export interface Facts<T extends Target | undefined = Target> {
   readonly snapshot: Snapshot | undefined;
   /** The object that has the name in `spec.to`. The operation may not have created it. */
   readonly result: Image | Target | undefined;
+  /** The namespace's volumes and profiles, for a Copy with `spec.withVolumes`. */
+  readonly volumes?: readonly StorageVolume[];
+  readonly profiles?: readonly Profile[];
   /** The target's `status.operation` belongs to an Operation whose finalizer was removed by force. */
   readonly isOrphaned?: boolean;
   readonly nowMs: number;

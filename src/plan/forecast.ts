@@ -10,9 +10,11 @@ import { followDeletions } from './effects/deletions.ts';
 import { listFollowers } from './effects/followers.ts';
 import { followForwards } from './effects/forwards.ts';
 import { followHosts } from './effects/hosts.ts';
+import { followProtection, mayWeakenHealing } from './effects/protection.ts';
 import type { SendAsController } from './effects/refused-replicas.ts';
 import { followSets } from './effects/replicas.ts';
 import { followRequests } from './effects/requests.ts';
+import { followSubvolumes } from './effects/subvolumes.ts';
 import type { Scenario } from './scenario.ts';
 
 interface ForecastDeps {
@@ -41,6 +43,7 @@ export async function forecastAll(
     : [...namespaces].flatMap((namespace) => view.list(instances, namespace));
   const outages = await followHosts(scenario, candidates.filter(isLasting), inPlace);
   signal.throwIfAborted();
+  forecastRisks(scenario, clock);
   using controllers = new ControllerForecast(scenario, clock);
   controllers.checkReferences(listWritten(scenario));
   await controllers.followMoves();
@@ -50,7 +53,7 @@ export async function forecastAll(
 }
 
 /**
- * Records only outages and erasures. This runs for single writes, so it skips placement, and reads other instances only where
+ * Records only outages, erasures and risks. This runs for single writes, so it skips placement, and reads other instances only where
  * the write can disrupt them.
  */
 export async function forecastDisruptions(
@@ -64,6 +67,7 @@ export async function forecastDisruptions(
   const inPlace = await followSets(scenario, send);
   const written = listWritten(scenario);
   const outages = await followHosts(scenario, [...written, ...listFollowers(scenario)], inPlace);
+  forecastRisks(scenario, clock);
   const mayMove =
     written.some((instance) => findDesiredMember(instance) !== undefined) ||
     scenario.listTransitions(members).length + scenario.listTransitions(clusters).length > 0;
@@ -72,6 +76,15 @@ export async function forecastDisruptions(
     await controllers.followMoves();
   }
   followForwards(scenario, outages);
+}
+
+/** Records only what puts data at risk. */
+export function forecastRisks(scenario: Scenario, clock: Clock): void {
+  followProtection(scenario);
+  followSubvolumes(scenario);
+  if (!mayWeakenHealing(scenario)) return;
+  using controllers = new ControllerForecast(scenario, clock);
+  controllers.followHealing();
 }
 
 function listWritten(scenario: Scenario): readonly Instance[] {

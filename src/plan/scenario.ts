@@ -61,6 +61,10 @@ export class Scenario {
       .map(([key, entry]) => ({ before: read(this.store.before.get(key)), after: read(entry) }));
   }
 
+  listCreated<T extends KubernetesObject>(resource: Resource<T>): readonly T[] {
+    return this.listTransitions(resource).flatMap(({ before, after }) => (before ? [] : (after ?? [])));
+  }
+
   isWritten(resource: Resource<KubernetesObject>, name: ObjectName): boolean {
     return this.store.entries.has(storageKey(prefixOf(resource), name));
   }
@@ -115,7 +119,9 @@ export class Scenario {
     const earlier = effects[index];
     // A second obstacle must not be attributed to the cause of the first.
     if (earlier?.type === 'Blocked' && earlier.cause !== undefined) return;
-    if (earlier !== undefined) effects[index] = { ...earlier, ...effect };
+    if (earlier?.type === 'AtRisk' && !earlier.message.includes(effect.message))
+      effects[index] = { ...earlier, message: `${earlier.message}; ${effect.message}` };
+    else if (earlier !== undefined) effects[index] = { ...earlier, ...effect };
     else effects.push(cause === undefined ? effect : { ...effect, cause: describeRef(refOf(cause)) });
   }
 

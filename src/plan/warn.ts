@@ -11,17 +11,25 @@ import { encodeJson } from '../apiserver/schema/encode-json.ts';
 import type { DispatchDeps } from '../apiserver/verbs/dispatch.ts';
 import { asText, valueAt, type JsonObject } from '../base/json-object.ts';
 import { enumerate } from '../reconcilers/in-use.ts';
-import { forecastDisruptions } from './forecast.ts';
+import { forecastDisruptions, forecastRisks } from './forecast.ts';
 import { OverlayStore } from './overlay-store.ts';
 import { Sandbox } from './sandbox.ts';
 import { Scenario, type Affected } from './scenario.ts';
 import { isVisible } from './summarize.ts';
 
 /** The types are ordered by severity, because a client shows only a limited number of warnings. */
-const warnedTypes: readonly EffectType[] = ['Erase', 'Refused', 'Restart', 'Stop', 'Blocked', 'DoesNotFit'];
+const warnedTypes: readonly EffectType[] = [
+  'Erase',
+  'Refused',
+  'AtRisk',
+  'Restart',
+  'Stop',
+  'Blocked',
+  'DoesNotFit',
+];
 const maxWarnings = 10;
 
-/** Returns a Warning for each way in which the write erases data, or interrupts instances or their traffic. */
+/** Returns a Warning for each way in which the write erases data, puts it at risk, or interrupts instances or their traffic. */
 export async function listWarnings(
   deps: WriteDeps,
   user: User,
@@ -33,7 +41,8 @@ export async function listWarnings(
   const store = sandbox?.store ?? new OverlayStore(deps.store);
   store.write([{ kind: 'put', key, value: Buffer.from(encodeJson(object)) }]);
   const scenario = new Scenario(store, deps.clock.now());
-  await forecastDisruptions(scenario, deps, sandbox && ((request) => sandbox.sendAsController(request)));
+  if (isIdle(write)) forecastRisks(scenario, deps.clock);
+  else await forecastDisruptions(scenario, deps, sandbox && ((request) => sandbox.sendAsController(request)));
   const lines = warnedTypes.flatMap((type) =>
     scenario.listAffected().flatMap((affected) => {
       const effect = affected.effects.find((one) => one.type === type);
@@ -83,10 +92,18 @@ function mayDisrupt({ stored, object }: PendingWrite): boolean {
   if (deletionTimestamp !== undefined)
     return stored !== undefined && metadataOf(stored).deletionTimestamp === undefined;
   if (!asText(object['apiVersion']).startsWith(`${musterGroup}/`) && !isQuota(object)) return false;
-  if (stored === undefined)
-    return object['kind'] !== instances.kind || valueAt(object, ['spec', 'renamedFrom']) !== undefined;
-  if (isUnplaced(stored) && isUnplaced(object)) return false;
+  if (stored === undefined) return true;
+  const differs = (field: string): boolean =>
+    !isDeepStrictEqual(valueAt(stored, ['spec', field]), valueAt(object, ['spec', field]));
+  if (isUnplaced(stored) && isUnplaced(object)) return differs('devices') || differs('profiles');
   return !isDeepStrictEqual(readRequest(stored), readRequest(object));
+}
+
+/** Whether the write is that of an instance without a disk. It can interrupt nothing, but it may attach another's volume. */
+function isIdle({ stored, object }: PendingWrite): boolean {
+  if (metadataOf(object).deletionTimestamp !== undefined) return false;
+  if (stored !== undefined) return isUnplaced(stored) && isUnplaced(object);
+  return object['kind'] === instances.kind && valueAt(object, ['spec', 'renamedFrom']) === undefined;
 }
 
 /**

@@ -28,6 +28,8 @@ export async function importArchive(
   try {
     const plan = await receiveExport(receiving, order, upload);
     const follow: Source['follow'] = (seen) => {
+      // The volumes of an instance come first, and are deleted again unless the instance is created too.
+      if (seen.kind !== order.kind && accepted.about === undefined) return;
       const about = (accepted.about ??= {
         name: seen.metadata.name,
         uid: seen.metadata.uid,

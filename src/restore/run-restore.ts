@@ -19,11 +19,12 @@ import { applyPlan, tryPlan } from './apply/apply-plan.ts';
 import { claimInstance, isClaimedBy, longestRunMs } from './apply/claim-instances.ts';
 import { listAffected } from './apply/overwrite-disks.ts';
 import { refillDisks } from './apply/refill-disks.ts';
+import { planSnapshotRestore, restoreWithVolumes } from './apply/restore-with-volumes.ts';
 import { listAll, poll } from './client.ts';
 import { restoredKinds } from './kinds.ts';
 import { checkSpace } from './plan/check-space.ts';
 import { findRivals, planRefill } from './plan/plan-refill.ts';
-import { isOnline, type ClusterFacts, type RestorePlan } from './plan/restore-plan.ts';
+import { isOnline, type ClusterFacts, type RestorePlan, type Subject } from './plan/restore-plan.ts';
 import { listPresent, patchIfUnchanged, type Job } from './restore-job.ts';
 import { openBackupSource, openUploadSource } from './sources/backup-source.ts';
 import type { PlanningSource } from './sources/source.ts';
@@ -44,10 +45,21 @@ const maxRounds = 3;
 
 /** Checks the restore, and carries it out. The caller undoes any outcome but success. */
 export async function runRestore(deps: RunDeps, job: Job): Promise<Outcome> {
-  const { of } = job.restore.spec;
+  const { of, snapshot } = job.restore.spec;
   // Tenants can read the message of a rejection, so it must not name the backup destination.
   let reason = 'BackupUnreadable';
   try {
+    if (snapshot !== undefined) {
+      reason = restoreRejectedReason;
+      const whole = await planSnapshotRestore(job, snapshot.name);
+      checkDiskID(job, whole.instance);
+      await checkRivals(
+        job,
+        whole.parts.map(({ subject }) => referToTarget(subject)),
+      );
+      reason = 'ItemsFailed';
+      return { phase: 'Succeeded', reason: 'Succeeded', message: await restoreWithVolumes(job, whole) };
+    }
     const source = of && (await openSource(deps, job, of));
     reason = restoreRejectedReason;
     const plan = of && source && (await planWithClaims(deps, job, of, source));
@@ -78,13 +90,12 @@ async function planWithClaims(
     const facts = await readFacts(job, of);
     const plan = await source.plan(facts);
     checkSpace(facts, plan, await readStaging(deps, job, facts));
-    checkDiskID(job, of, plan);
+    checkDiskID(job, (of.kind === 'Instance' ? plan.instances : plan.volumes)[0]?.existing);
     await tryPlan(job, plan);
-    // Publishes its own disks before it checks for other restores, so that of two concurrent restores at least one sees
-    // the other.
-    const restored = [...plan.volumes, ...plan.instances].map(({ object }) => referToTarget(object));
-    await job.report('checking other restores', { restored });
-    await checkRivals(job, restored);
+    await checkRivals(
+      job,
+      [...plan.volumes, ...plan.instances].map(({ object }) => referToTarget(object)),
+    );
     const affected = hasFeature(facts, 'claims') ? listAffected(facts.present, plan) : [];
     const unclaimed = affected.filter((one) => !isClaimedBy(job, one));
     if (unclaimed.length === 0) return plan;
@@ -147,8 +158,7 @@ async function readStaging(
   return new Map(await Promise.all(online.map(read)));
 }
 
-function checkDiskID({ restore }: Job, of: BackupRestoreOf, plan: RestorePlan): void {
-  const { existing } = (of.kind === 'Instance' ? plan.instances : plan.volumes)[0] ?? {};
+function checkDiskID({ restore }: Job, existing: Subject | undefined): void {
   // The disk ID is compared only in the first attempt, because the undo of an earlier attempt replaces the disk itself.
   const { diskID = existing && readDiskID(existing) } = restore.status?.attempts === 1 ? restore.spec : {};
   if (existing !== undefined && readDiskID(existing) !== diskID)
@@ -156,7 +166,9 @@ function checkDiskID({ restore }: Job, of: BackupRestoreOf, plan: RestorePlan): 
 }
 
 /** Throws if another restore overwrites the same disk, because the one that fails would revert the other's work. */
-async function checkRivals({ own, restore }: Job, wanted: readonly SnapshotOf[]): Promise<void> {
+async function checkRivals({ own, report, restore }: Job, wanted: SnapshotOf[]): Promise<void> {
+  // Publishes its own disks first, so that of two concurrent restores at least one sees the other.
+  await report('checking other restores', { restored: wanted });
   for (const other of await listAll(own, backupRestores)) {
     const { metadata, spec, status } = other;
     const isBeside =

@@ -70,8 +70,14 @@ export function createExportImport(deps: ExportImportDeps): readonly StreamedSub
 }
 
 const serveExport: Serve = async ({ logger, spoolDirectory }, of, { query, response }, client) => {
-  const { snapshots, at } = readQuery(query, { snapshots: flag, at: objectName });
-  const chunks = exportArchive(client, { of, withSnapshots: snapshots !== 'false', at, spoolDirectory });
+  const { snapshots, volumes, at } = readQuery(query, { snapshots: flag, volumes: flag, at: objectName });
+  const chunks = exportArchive(client, {
+    of,
+    withSnapshots: snapshots !== 'false',
+    withVolumes: volumes === 'true',
+    at,
+    spoolDirectory,
+  });
   try {
     // A refusal is thrown before the first chunk, while an error response can still be sent.
     await chunks.next();

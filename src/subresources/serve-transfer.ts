@@ -134,7 +134,10 @@ function requireLinkedFetch({ query, user }: SubresourceRequest, admit: Admit): 
     );
   if (isMachine) return; // the member that runs the VM checks these calls
   const call = query.has('machine') ? undefined : readCall(query);
-  if (call === undefined || !['archive', 'blocks', 'files', 'state', 'survey'].includes(call.kind))
+  if (
+    call === undefined ||
+    !['archive', 'blocks', 'files', 'state', 'subvolumes', 'survey'].includes(call.kind)
+  )
     throw apiError('Forbidden', 'a linked cluster may fetch only the files of a snapshot');
   if ('rights' in call && call.rights === 'hostRoot')
     throw apiError(

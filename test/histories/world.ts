@@ -40,6 +40,8 @@ export interface World {
   readonly gitUrl: string;
   /** The newest feature level with which each member starts. Default: that of this release. */
   readonly levels: Map<string, number>;
+  /** For each snapshot, the logs in its host's pools at the moment at which it was taken. Only a simulation can know them. */
+  readonly captures?: ReadonlyMap<string, ReadonlyMap<string, string>>;
   /** How long the cluster may take to converge, and for how long it must then write nothing. */
   readonly bounds: { readonly convergeMs: number; readonly quietMs: number };
 

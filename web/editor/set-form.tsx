@@ -27,6 +27,12 @@ const layout: Layout = {
   ],
   'Volumes and survival': [
     spec('volumeClaimTemplates', 'Volumes of each replica'),
+    spec(
+      'updateStrategy.withVolumes',
+      'Roll back volumes',
+      false,
+      'With InPlace, a rollback restores them too.',
+    ),
     spec('mustSurvive', 'Must survive'),
   ],
 };

@@ -110,6 +110,13 @@ export const instanceLayout: Layout = {
     spec('snapshots.schedule', 'Schedule', 'None', 'A cron expression in UTC, or @hourly, @daily, @weekly.'),
     spec('snapshots.expiry', 'Expire after', 'Never', 'Such as 7d or 4w.'),
     spec('snapshots.whenStopped', 'Snapshot while stopped', false, ''),
+    spec(
+      'snapshots.withVolumes',
+      'Include volumes',
+      false,
+      'Takes them at the same instant as the root disk.',
+    ),
+    spec('snapshots.freezeSeconds', 'Freeze limit (seconds)', 'By disk', 'A copy that needs longer is torn.'),
   ],
   'Boot and readiness': [
     spec('boot.autostart', 'Start with the host', 'If it was running', ''),

@@ -1,8 +1,10 @@
 import { Play, RefreshCw } from 'lucide';
 
+import { describeCapture } from '../../src/api/capture/consistency.ts';
 import { shortenCommit, syncRequestAnnotation } from '../../src/api/cluster/git.ts';
 import type { ClusterLink } from '../../src/api/generated/cluster-link.ts';
 import type { GitRepository } from '../../src/api/generated/git-repository.ts';
+import type { Replicator } from '../../src/api/generated/replicator.ts';
 import * as kinds from '../../src/api/generated/resources.ts';
 import type { KubernetesObject } from '../../src/api/meta.ts';
 import { toPatch } from '../model/writes.ts';
@@ -81,22 +83,29 @@ const gitView: View<GitRepository> = {
   ],
 };
 
+const replicatorView: View<Replicator> = {
+  resource: kinds.replicators,
+  columns: [
+    stateColumn,
+    linkColumn('To', 'spec.cluster', kinds.clusterLinks),
+    fieldColumn('Schedule', 'spec.schedule', { width: 8 }),
+    timeColumn('Last copy', 'status.copiedAt', { key: 'copied' }),
+    {
+      key: 'consistency',
+      title: 'Consistency',
+      text: ({ status }) => (status?.copiedAt === undefined ? '' : describeCapture(status.capture)),
+    },
+  ],
+  actions: [
+    requesting(kinds.replicators, { label: 'Run', icon: Play }, (request) => ({
+      spec: { run: { request, restore: null } },
+    })),
+  ],
+};
+
 export const linkViews: readonly View[] = [
   linkView,
-  {
-    resource: kinds.replicators,
-    columns: [
-      stateColumn,
-      linkColumn('To', 'spec.cluster', kinds.clusterLinks),
-      fieldColumn('Schedule', 'spec.schedule', { width: 8 }),
-      timeColumn('Last copy', 'status.copiedAt', { key: 'copied' }),
-    ],
-    actions: [
-      requesting(kinds.replicators, { label: 'Run', icon: Play }, (request) => ({
-        spec: { run: { request, restore: null } },
-      })),
-    ],
-  },
+  replicatorView,
   {
     resource: kinds.transfers,
     columns: [

@@ -18,6 +18,10 @@ const features = {
   servingCondition: { level: 5, summary: 'the condition Serving' },
   snapshotSettings: { level: 5, summary: "snapshots that record an instance's settings" },
   trash: { level: 5, summary: 'the trash' },
+  withVolumes: {
+    level: 6,
+    summary: 'snapshots, copies, exports and rollbacks of an instance with its volumes',
+  },
 } as const;
 
 export type Feature = keyof typeof features;

@@ -1,5 +1,7 @@
 import { findJsonExcess } from '../../base/json-limits.ts';
 import { isJsonObject, type JsonObject } from '../../base/json-object.ts';
+import type { Capture } from '../capture/consistency.ts';
+import { nameVolumeCopy, redirectVolumes } from '../capture/with-volumes.ts';
 import type { Marks } from '../carry-marks.ts';
 import type { InstanceSpec } from '../generated/instance.ts';
 import type { StorageVolumeSpec } from '../generated/storage-volume.ts';
@@ -11,11 +13,13 @@ import { formatTimestamp } from './timestamp.ts';
 export const indexEntry = 'backup/index.json';
 export const diskEntry = 'backup/disk';
 const format = 'muster-export/1';
+/** An instance with its volumes, which an earlier release would import without them. */
+const formatWithVolumes = 'muster-export/2';
 export const maxIndexBytes = 4 * 1024 ** 2;
 export const maxSnapshots = 2_000;
 
 export interface ExportIndex {
-  readonly format: typeof format;
+  readonly format: typeof format | typeof formatWithVolumes;
   readonly createdAt: string;
   /** An index has either an instance or a volume. */
   readonly instance?: Marks & { readonly name: string; readonly spec: InstanceSpec };
@@ -23,6 +27,14 @@ export interface ExportIndex {
   readonly disk: ExportedDisk;
   /** The exported snapshots, oldest first. */
   readonly snapshots: readonly ExportedSnapshot[];
+  /** The instance's volumes, from the same instant as its disk. Each has the entry `volumeEntry`. */
+  readonly volumes?: readonly ExportedVolume[] | undefined;
+  readonly capture?: Capture | undefined;
+}
+
+export interface ExportedVolume extends ExportedDisk, Marks {
+  readonly name: string;
+  readonly spec: StorageVolumeSpec;
 }
 
 export interface ExportedDisk {
@@ -37,6 +49,7 @@ export interface ExportedSnapshot extends ExportedDisk {
   readonly expiresAt?: string | undefined;
   readonly description?: string | undefined;
   readonly settings?: string | undefined;
+  readonly capture?: Capture | undefined;
 }
 
 /** One line of the response of the subresource `import`. */
@@ -56,22 +69,32 @@ export function snapshotEntry(name: string): string {
   return `backup/snapshots/${name}`.slice(0, 100);
 }
 
+export function volumeEntry(position: number): string {
+  return `backup/volumes/${position}`;
+}
+
 /** Returns the exported disks, keyed by their archive entry. */
-export function listDisks({ disk, snapshots }: ExportIndex): ReadonlyMap<string, ExportedDisk> {
-  return new Map([[diskEntry, disk], ...snapshots.map((one) => [snapshotEntry(one.name), one] as const)]);
+export function listDisks({ disk, snapshots, volumes = [] }: ExportIndex): ReadonlyMap<string, ExportedDisk> {
+  return new Map([
+    [diskEntry, disk],
+    ...snapshots.map((one) => [snapshotEntry(one.name), one] as const),
+    ...volumes.map((one, at) => [volumeEntry(at), one] as const),
+  ]);
 }
 
 export function buildIndex(content: Omit<ExportIndex, 'format'>): ExportIndex {
-  return { format, ...content };
+  return { format: content.volumes === undefined ? format : formatWithVolumes, ...content };
 }
 
 export function parseIndex(text: string): ExportIndex {
   const excess = findJsonExcess(text);
   if (excess !== undefined) throw new Error(`its index ${excess}`);
   const index: unknown = JSON.parse(text);
-  const { format: found, instance, volume, disk, snapshots } = isJsonObject(index) ? index : {};
-  if (found !== format)
-    throw new Error(`it has the format ${JSON.stringify(found)}, and this release reads "${format}"`);
+  const { format: found, instance, volume, disk, snapshots, volumes = [] } = isJsonObject(index) ? index : {};
+  if (found !== format && found !== formatWithVolumes)
+    throw new Error(
+      `it has the format ${JSON.stringify(found)}, and this release reads "${format}" and "${formatWithVolumes}"`,
+    );
   const isNamed = (one: unknown): one is JsonObject => isJsonObject(one) && typeof one['name'] === 'string';
   const isDisk = (one: unknown): boolean =>
     isJsonObject(one) && typeof one['digest'] === 'string' && Number.isInteger(one['metadataBytes']);
@@ -81,7 +104,10 @@ export function parseIndex(text: string): ExportIndex {
   const isWhole = (one: JsonObject): boolean =>
     isJsonObject(one['spec']) &&
     [one['labels'], one['annotations']].every((marks) => marks === undefined || isJsonObject(marks));
-  if (hasDisks && isNamed(subject) && isWhole(subject)) return index as ExportIndex; // the API validates the rest
+  const hasVolumes =
+    Array.isArray(volumes) &&
+    volumes.every((one) => instance !== undefined && isNamed(one) && isDisk(one) && isWhole(one));
+  if (hasDisks && hasVolumes && isNamed(subject) && isWhole(subject)) return index as ExportIndex; // the API validates the rest
   throw new Error('it is damaged: its index is incomplete');
 }
 
@@ -98,6 +124,24 @@ export function specForImport(spec: InstanceSpec, image: string): InstanceSpec {
 export function volumeSpecForImport(spec: StorageVolumeSpec): StorageVolumeSpec {
   const { pool, contentType, shared, size, description, snapshots, config } = spec;
   return { pool, contentType, shared, size, description, snapshots, config };
+}
+
+/** An instance that is imported under another name gets volumes with other names, as a copy does. */
+export function renameVolumes<T extends { readonly name: string }>(
+  instance: NonNullable<ExportIndex['instance']>,
+  volumes: readonly T[],
+  name: string,
+): { readonly spec: InstanceSpec; readonly volumes: readonly T[] } {
+  const { spec } = instance;
+  if (name === instance.name || volumes.length === 0) return { spec, volumes };
+  const names = new Map(volumes.map((one) => [one.name, nameVolumeCopy(name, one.name)]));
+  return {
+    spec: {
+      ...spec,
+      devices: { ...spec.devices, ...redirectVolumes(Object.entries(spec.devices ?? {}), names) },
+    },
+    volumes: volumes.map((one) => ({ ...one, name: nameVolumeCopy(name, one.name) })),
+  };
 }
 
 /** Drops an expiry that has passed: the snapshot would be deleted at once, and may be the reason for the import. */

@@ -25,6 +25,7 @@ export interface BackupRestoreSpec {
   schedule?: string | undefined;
   of?: BackupRestoreOf | undefined;
   to?: BackupRestoreTo | undefined;
+  snapshot?: BackupRestoreSnapshot | undefined;
   trashItem?: BackupRestoreTrashItem | undefined;
   /**
    * Replaces the disk and the spec of an instance that exists, and the content of its volumes. Each former disk is kept as a Snapshot. Default false.
@@ -105,6 +106,19 @@ export interface BackupRestoreTo {
    * The StoragePool for the new root disks and volumes.
    */
   pool?: string | undefined;
+}
+/**
+ * Internal. Set by an Operation that restores an instance with its volumes from a Snapshot, not from a backup.
+ */
+export interface BackupRestoreSnapshot {
+  /**
+   * The name of the instance's Snapshot.
+   */
+  name: string;
+  /**
+   * Also restores the instance's settings.
+   */
+  withSettings?: boolean | undefined;
 }
 /**
  * The TrashItem to restore from, instead of a backup. An Operation with the action RestoreTrash sets it.

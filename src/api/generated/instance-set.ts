@@ -94,6 +94,10 @@ export interface InstanceSetUpdateStrategy {
    */
   type?: ('Replace' | 'InPlace') | undefined;
   /**
+   * With InPlace, the snapshots include each instance's writable volumes, and a rollback restores those too. Default false.
+   */
+  withVolumes?: boolean | undefined;
+  /**
    * How many instances may be unavailable during a rollout: a number up to 1000, or a percentage of replicas, rounded down. Default 1. It can be 0 only with maxSurge; without, a percentage allows at least 1.
    */
   maxUnavailable?: number | string | undefined;

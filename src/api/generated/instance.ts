@@ -417,6 +417,14 @@ export interface InstanceSnapshots {
    */
   expiry?: string | undefined;
   /**
+   * Scheduled snapshots include the instance's writable volumes, at the same instant. Default false.
+   */
+  withVolumes?: boolean | undefined;
+  /**
+   * How long the instance may be frozen for any snapshot, backup or copy. One that needs longer is torn. Default 30 for each disk of a container, and 7200 for each disk of a VM.
+   */
+  freezeSeconds?: number | undefined;
+  /**
    * Also takes snapshots while the instance is stopped. Default false. LXD: snapshots.schedule.stopped.
    */
   whenStopped?: boolean | undefined;
@@ -1749,6 +1757,11 @@ export interface InstanceStatusStandbyCopy {
    */
   at: string;
   /**
+   * The request of the cluster's shutdown for which this copy was made, until the instance runs again.
+   */
+  shutdown?: string | undefined;
+  capture?: InstanceStatusStandbyCopyCapture | undefined;
+  /**
    * Internal. Identifies the last restore and rebuild of the root disk before the copy. Absent if there was none.
    */
   lineage?: string | undefined;
@@ -1756,6 +1769,21 @@ export interface InstanceStatusStandbyCopy {
    * The StorageVolumes in the copy, in addition to the root disk.
    */
   volumes?: InstanceStatusStandbyCopyVolume[] | undefined;
+}
+/**
+ * How its disks were captured.
+ */
+export interface InstanceStatusStandbyCopyCapture {
+  /**
+   * Instant: its disks are as they were at one instant. Hooks: the same, after the command in spec.backup.before. Torn: the instance ran again before the copy ended. Unknown, or absent: this was not recorded.
+   */
+  consistency?: ('Hooks' | 'Instant' | 'Torn' | 'Unknown') | undefined;
+  /**
+   * The writable volumes that were attached, but were not captured at that instant.
+   *
+   * @maxItems 1000
+   */
+  missingVolumes?: string[] | undefined;
 }
 /**
  * One entry.
@@ -1777,6 +1805,31 @@ export interface InstanceStatusStandbyCopyVolume {
    * Internal. Identifies the volume's last restore before the copy. Absent if there was none.
    */
   lineage?: string | undefined;
+}
+/**
+ * Internal. The copy in progress.
+ */
+export interface InstanceStatusStandbyNext {
+  /**
+   * The sequence number of the copy.
+   */
+  serial: number;
+  /**
+   * The copy contains all writes up to this time.
+   */
+  at: string;
+  /**
+   * The request of the cluster's shutdown for which this copy was made, until the instance runs again.
+   */
+  shutdown?: string | undefined;
+  /**
+   * Internal. Identifies the last restore and rebuild of the root disk before the copy. Absent if there was none.
+   */
+  lineage?: string | undefined;
+  /**
+   * The StorageVolumes in the copy, in addition to the root disk.
+   */
+  volumes?: InstanceStatusStandbyNextVolume[] | undefined;
 }
 /**
  * The limits of the running instance. If they are higher than those in its spec, quotas and placement count these. Absent while it is not running.
@@ -2057,4 +2110,4 @@ export type InstanceEnvValueFrom = InstanceCloudInitUserDataFrom;
 export type InstanceFileSecretRef = InstanceEnvFromSecretRef;
 export type InstanceFileConfigMapRef = InstanceEnvFromConfigMapRef;
 export type InstanceStatusProfileLimit = InstanceSetStatusProfileLimit;
-export type InstanceStatusStandbyNext = InstanceStatusStandbyCopy;
+export type InstanceStatusStandbyNextVolume = InstanceStatusStandbyCopyVolume;

@@ -447,6 +447,10 @@ export interface MemberStatusShutdown {
    */
   state: 'PoolsClosed' | 'CephStopped';
   /**
+   * The linked clusters that may take over, because they have not confirmed the shutdown.
+   */
+  armedLinks?: string[] | undefined;
+  /**
    * Whether the step failed. The member's log has the cause.
    */
   failed?: boolean | undefined;

@@ -23,6 +23,10 @@ export interface OperationSpec {
     'Restart' | 'ForceStop' | 'Restore' | 'Rebuild' | 'Copy' | 'Publish' | 'RestoreBackup' | 'RestoreTrash';
   of: OperationOf;
   /**
+   * For Copy: also copies the instance's writable volumes, as NAME-VOLUME; default false. For Restore: brings back the snapshot's volumes too, all or none; default true for a snapshot that has volumes.
+   */
+  withVolumes?: boolean | undefined;
+  /**
    * For Restore of an instance: also brings back the settings that the snapshot holds, before the disk. The placement, the image and the root disk's device stay as they are. Default false.
    */
   withSettings?: boolean | undefined;

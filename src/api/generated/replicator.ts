@@ -1,5 +1,6 @@
 // generated from crds/replicator.yaml; do not edit
 import type { Condition, ObjectMeta } from '../meta.ts';
+import type { InstanceStatusStandbyCopyCapture } from './instance.ts';
 
 /**
  * Replicates all instances and volumes of its namespace, which must be the leader, to the standby namespace with the same name in a linked cluster. It creates a Transfer for each of them, and deletes nothing in the other cluster.
@@ -83,6 +84,7 @@ export interface ReplicatorStatus {
    * The last spec.run.request that was handled.
    */
   request?: string | undefined;
+  capture?: ReplicatorStatusCapture | undefined;
   /**
    * The point in time of the oldest copy. Absent while something has no copy yet.
    */
@@ -113,3 +115,4 @@ export interface ReplicatorStatusRun {
    */
   refusal?: string | undefined;
 }
+export type ReplicatorStatusCapture = InstanceStatusStandbyCopyCapture;

@@ -1,5 +1,6 @@
 // generated from crds/restore-point.yaml; do not edit
 import type { Condition, ObjectMeta } from '../meta.ts';
+import type { InstanceStatusStandbyCopyCapture } from './instance.ts';
 
 /**
  * The instances and volumes of one namespace in one finished cluster backup. The cluster creates it, and deletes it with the backup or its schedule; users can only read it. An Operation with the action RestoreBackup restores from it. Requires feature level 4.
@@ -58,6 +59,7 @@ export interface RestorePointItem {
    * The size of its packed disk.
    */
   sizeBytes?: number | undefined;
+  capture?: RestorePointItemCapture | undefined;
   /**
    * True if its disk could not be saved, so that it cannot be restored from this backup.
    */
@@ -76,3 +78,4 @@ export interface RestorePointStatus {
    */
   conditions?: Condition[] | undefined;
 }
+export type RestorePointItemCapture = InstanceStatusStandbyCopyCapture;

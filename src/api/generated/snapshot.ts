@@ -31,6 +31,15 @@ export interface SnapshotSpec {
    */
   group?: string[] | undefined;
   /**
+   * Also takes a Snapshot of each writable volume of the instance, at the same instant. Those are restored and deleted together with this one. Default false. Cannot be changed.
+   */
+  withVolumes?: boolean | undefined;
+  /**
+   * Internal. The uid of the Snapshot whose withVolumes has created this one.
+   */
+  partOf?: string | undefined;
+  capture?: SnapshotCapture | undefined;
+  /**
    * The instance's settings, or the volume's config, when the Snapshot was created, as JSON. A restore with settings and LXD's clients use them. Set by the API server, or by whatever recreates a snapshot. Cannot be changed.
    */
   settings?: string | undefined;
@@ -98,6 +107,40 @@ export interface SnapshotRenamedFrom {
   sequence?: number | undefined;
 }
 /**
+ * Internal. The status.capture of the original, if this snapshot was renamed, transferred or imported.
+ */
+export interface SnapshotCapture {
+  /**
+   * Instant: its disks are as they were at one instant. Hooks: the same, after the command in spec.backup.before. Torn: the instance ran again before the copy ended. Unknown, or absent: this was not recorded.
+   */
+  consistency?: ('Hooks' | 'Instant' | 'Torn' | 'Unknown') | undefined;
+  /**
+   * The writable volumes that were attached, but were not captured at that instant.
+   *
+   * @maxItems 1000
+   */
+  missingVolumes?: string[] | undefined;
+  /**
+   * The volumes that a restore brings back together with the root disk.
+   *
+   * @maxItems 255
+   */
+  volumes?: SnapshotCaptureVolume[] | undefined;
+}
+/**
+ * One volume.
+ */
+export interface SnapshotCaptureVolume {
+  /**
+   * The name of the StorageVolume.
+   */
+  name: string;
+  /**
+   * The name of its Snapshot.
+   */
+  snapshot: string;
+}
+/**
  * What the controllers and the member report.
  */
 export interface SnapshotStatus {
@@ -117,9 +160,11 @@ export interface SnapshotStatus {
    * Orders the snapshots that were taken within one second. A later one has a higher value.
    */
   sequence?: number | undefined;
+  capture?: SnapshotStatusCapture | undefined;
   /**
-   * Placed: it has a member. Ready: it has been taken and is available.
+   * Placed: it has a member. Ready: it has been taken and is available. VolumesRequested is False if a Snapshot for withVolumes was refused.
    */
   conditions?: Condition[] | undefined;
 }
 export type SnapshotOf = OperationOf;
+export type SnapshotStatusCapture = SnapshotCapture;

@@ -1,5 +1,6 @@
 // generated from crds/transfer.yaml; do not edit
 import type { Condition, ObjectMeta } from '../meta.ts';
+import type { InstanceStatusStandbyCopyCapture } from './instance.ts';
 
 /**
  * Copies or moves an instance with its volumes, or one volume, between this namespace and the one with the same name in a linked cluster, or to another namespace in this cluster. It runs once, and again each time spec.request changes. Deleting it cancels the remaining work.
@@ -134,6 +135,7 @@ export interface TransferStatus {
    * Internal. When the current pass requested its snapshots, by this cluster's clock.
    */
   passAt?: string | undefined;
+  capture?: TransferStatusCapture | undefined;
   /**
    * The point in time of the last complete copy, which contains all earlier writes.
    */
@@ -164,3 +166,4 @@ export interface TransferStatusDisk {
    */
   uid: string;
 }
+export type TransferStatusCapture = InstanceStatusStandbyCopyCapture;

@@ -1,5 +1,6 @@
 // generated from crds/trash-item.yaml; do not edit
 import type { Condition, ObjectMeta } from '../meta.ts';
+import type { SnapshotCapture } from './snapshot.ts';
 
 /**
  * A disk that was erased, and can be restored until it expires. Members create these objects while spec.trash of the Cluster sets a retention. An Operation with the action RestoreTrash restores one, and deleting one erases its disk for good. The items of a deleted namespace are in muster-system. Requires feature level 5.
@@ -104,6 +105,7 @@ export interface TrashItemSnapshot {
    * Its spec.settings. Older snapshots lose theirs if all together exceed 256 KiB.
    */
   settings?: string | undefined;
+  capture?: TrashItemSnapshotCapture | undefined;
   /**
    * Internal. The name of the Snapshot that took it.
    */
@@ -134,3 +136,4 @@ export interface TrashItemStatus {
    */
   conditions?: Condition[] | undefined;
 }
+export type TrashItemSnapshotCapture = SnapshotCapture;

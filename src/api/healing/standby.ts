@@ -1,19 +1,20 @@
 import { sha256Hex } from '../../base/sha256-hex.ts';
+import type { CaptureName } from '../capture/build-capture.ts';
 import type { Instance, InstanceStatus, InstanceStatusStandby } from '../generated/instance.ts';
 import type { SnapshotOf } from '../generated/snapshot.ts';
 import type { StorageVolume } from '../generated/storage-volume.ts';
-import { nameVolumeSnapshot } from '../storage/snapshot-source.ts';
 import { findHealing } from './run-lease.ts';
 
 export type Standby = InstanceStatusStandby;
 export type StandbyRound = NonNullable<Standby['copy']>;
 
+export const freshCondition = 'StandbyFresh';
+
 // Extra time for the copying itself, and for the cluster to notice a failure.
 const allowanceSeconds = 300;
 
-export function nameStandbySnapshot({ kind, name }: SnapshotOf, { at }: StandbyRound): string {
-  const own = `standby-${at.replaceAll(/\D/g, '')}`;
-  return kind === 'Instance' ? `${name}.${own}` : nameVolumeSnapshot(name, own);
+export function nameRound({ at }: StandbyRound): CaptureName {
+  return { purpose: 'standby', id: at.replaceAll(/\D/g, '') };
 }
 
 export interface CopiedDisk extends SnapshotOf {
@@ -78,9 +79,14 @@ export function isCopiedIn(round: StandbyRound | undefined, { metadata }: Storag
 }
 
 /** Returns until when the standby copy is recent enough for healing, or undefined if no other member has a copy. */
-export function findFreshUntilMs({ spec, status: { member, standby } = {} }: Instance): number | undefined {
+export function findFreshUntilMs({
+  spec,
+  status: { member, pid, standby } = {},
+}: Instance): number | undefined {
   if (spec.standby === undefined || standby?.copy === undefined || locateCopy(standby)?.member === member)
     return undefined;
+  // The last copy of a shutdown has all the data, however long the hosts stay off.
+  if (standby.copy.shutdown !== undefined && pid === undefined) return Infinity;
   const { everySeconds, maxAgeSeconds = 2 * everySeconds + allowanceSeconds } = spec.standby;
   return Date.parse(standby.copy.at) + maxAgeSeconds * 1_000;
 }

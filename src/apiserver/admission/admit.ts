@@ -45,7 +45,7 @@ import { admitRestorePoint } from './restore-point.ts';
 import { admitRestriction } from './restriction.ts';
 import { admitEphemeral, admitSettingTexts } from './settings.ts';
 import { admitSharing } from './sharing.ts';
-import { admitSnapshotRename, admitSnapshotSettings } from './snapshot.ts';
+import { admitSnapshotRename, admitSnapshotSettings, admitSpecRestore } from './snapshot.ts';
 import { admitRepeatedRequest, admitStaleRequest } from './stale-request.ts';
 import { admitStateChange } from './state-change.ts';
 import { admitTrashItem } from './trash-item.ts';
@@ -102,6 +102,7 @@ const rules: readonly AdmissionRule[] = [
   admitTrashItem,
   admitExcusedSnapshot,
   admitSnapshotSettings,
+  admitSpecRestore,
   admitNotifier,
   admitOwnEvent,
   admitMessages,

@@ -191,6 +191,14 @@ export const novelties: readonly Novelty[] = [
   [5, operations, 'spec', 'to', 'compression'],
   [5, resourceQuotas, 'spec', 'hard', /^muster\.dev\/(containers|processes|virtual-machines)$/],
   [5, namespaces, 'metadata', 'annotations', /^muster\.dev\/shares-(images|profiles)$/],
+  [6, snapshots, 'spec', 'withVolumes'],
+  [6, snapshots, 'spec', 'partOf'],
+  [6, operations, 'spec', 'withVolumes'],
+  [6, backupRestores, 'spec', 'snapshot'],
+  [6, instanceSets, 'spec', 'updateStrategy', 'withVolumes'],
+  [6, instances, 'spec', 'snapshots', 'withVolumes'],
+  [6, profiles, 'spec', 'snapshots', 'withVolumes'],
+  [6, instanceSets, 'spec', 'template', 'spec', 'snapshots', 'withVolumes'],
 ];
 
 const noveltiesByPlural = Map.groupBy(

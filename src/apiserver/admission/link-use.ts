@@ -60,7 +60,7 @@ function isForFetching({ metadata, spec }: Snapshot): boolean {
     /\.transfer-[0-9a-f]{12}(-final)?$/.test(name) &&
     isDeepStrictEqual(Object.keys(labels), [transferLabel]) &&
     Object.keys(annotations).length + finalizers.length + ownerReferences.length === 0 &&
-    Object.keys(spec).every((key) => key === 'of' || key === 'expiresAt')
+    Object.keys(spec).every((key) => ['of', 'expiresAt', 'group'].includes(key))
   );
 }
 

@@ -1,8 +1,9 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { StatusCause } from '../../api/api-error.ts';
+import { hasVolumes } from '../../api/capture/with-volumes.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import type { Operation, OperationSpec } from '../../api/generated/operation.ts';
-import { images, operations } from '../../api/generated/resources.ts';
+import { images, operations, snapshots } from '../../api/generated/resources.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
 import { musterGroup } from '../../api/meta.ts';
 import { controllersGroup, operationFinalizer } from '../../api/names.ts';
@@ -24,9 +25,9 @@ const actionFields: Readonly<Record<OperationSpec['action'], { required?: string
   {
     Restart: { optional: ['force'] },
     ForceStop: {},
-    Restore: { required: ['snapshot', 'diskID'], optional: ['request', 'withSettings'] },
+    Restore: { required: ['snapshot', 'diskID'], optional: ['request', 'withSettings', 'withVolumes'] },
     Rebuild: { required: ['diskID'], optional: ['image', 'request'] },
-    Copy: { required: ['to'], optional: ['snapshot', 'to.patch'] },
+    Copy: { required: ['to'], optional: ['snapshot', 'to.patch', 'withVolumes'] },
     Publish: { required: ['to'], optional: ['snapshot', 'to.replace', 'to.compression'] },
     RestoreBackup: { required: ['restorePoint'], optional: ['to', 'overwrite', 'diskID', 'keepVolumes'] },
     RestoreTrash: { required: ['trashItem'], optional: ['to', 'overwrite', 'diskID'] },
@@ -74,8 +75,22 @@ export const admitOperation: AdmissionRule = (request, deps) => {
     requester: { name: user.name, groups: user.groups },
     targetUID: target?.metadata.uid,
   };
-  return { object: { ...after, metadata: { ...after.metadata, finalizers }, status } };
+  return {
+    object: {
+      ...after,
+      metadata: { ...after.metadata, finalizers },
+      spec: withDefaults(after, view),
+      status,
+    },
+  };
 };
+
+function withDefaults({ metadata, spec }: Operation, view: StoreView): OperationSpec {
+  if (spec.action !== 'Restore' || spec.request !== undefined) return spec;
+  return hasVolumes(view.get(snapshots, { ...metadata, name: spec.snapshot ?? '' }))
+    ? { withVolumes: true, ...spec }
+    : spec;
+}
 
 /** Keeps `status.requester` immutable, because permission to write the status would otherwise allow acting as any user. */
 function checkRequester({ kind, place, subresource, object, stored }: AdmissionRequest): void {
@@ -132,6 +147,8 @@ function checkFields(spec: OperationSpec, isController: boolean): readonly Statu
     );
   if (of.kind === 'StorageVolume' && spec.withSettings !== undefined)
     causes.push(fieldCause.forbidden('spec.withSettings', 'only the snapshot of an instance has settings'));
+  if (of.kind === 'StorageVolume' && spec.withVolumes !== undefined)
+    causes.push(fieldCause.forbidden('spec.withVolumes', 'only an instance has volumes'));
   return causes;
 }
 

@@ -1,4 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
+import { explainSpecRestore, hasVolumes } from '../../api/capture/with-volumes.ts';
 import { carryMarks } from '../../api/carry-marks.ts';
 import { backupLabel } from '../../api/cluster/backup.ts';
 import { lacksFeature } from '../../api/cluster/features.ts';
@@ -16,7 +17,7 @@ import type { Snapshot } from '../../api/generated/snapshot.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
 import { transferLabel } from '../../api/link/replica.ts';
 import { musterGroup } from '../../api/meta.ts';
-import { clusterName, snapshotFinalizer } from '../../api/names.ts';
+import { clusterName, snapshotFinalizer, volumeSnapshotsFinalizer } from '../../api/names.ts';
 import { findDueRequests } from '../../api/storage/disk-requests.ts';
 import { standbyLabel } from '../../api/storage/snapshot-names.ts';
 import { formatSettings } from '../../api/storage/snapshot-settings.ts';
@@ -133,9 +134,17 @@ export const admitSnapshotRename: AdmissionRule = (
         ...carryMarks(metadata),
         ...wanted.metadata,
         ownerReferences: metadata.ownerReferences,
-        finalizers: [snapshotFinalizer],
+        finalizers: metadata.finalizers,
       },
-      spec: { description, expiresAt, ...wanted.spec, settings, stateful, renamedFrom: origin },
+      spec: {
+        description,
+        expiresAt,
+        ...wanted.spec,
+        settings,
+        stateful,
+        capture: status?.capture,
+        renamedFrom: origin,
+      },
     },
     conditions: [{ key, revision: entry.revision }],
     companions: [{ kind: 'delete', key }],
@@ -151,7 +160,8 @@ function findObstacle(snapshot: Snapshot, store: StoreReader): string | undefine
     return 'it is not ready, or is being deleted';
   if (
     Object.keys(labels).some((label) => label.startsWith(`${musterGroup}/`)) ||
-    finalizers.some((one) => one !== snapshotFinalizer)
+    finalizers.some((one) => one !== snapshotFinalizer && one !== volumeSnapshotsFinalizer) ||
+    snapshot.spec.partOf !== undefined
   )
     return 'a controller manages it by its name';
   const view = viewStore(store);
@@ -183,3 +193,16 @@ function findObstacle(snapshot: Snapshot, store: StoreReader): string | undefine
       .some(({ spec, status }) => spec.from?.name === name && status?.path === undefined);
   return isNeeded ? 'a restore, a copy or a transfer needs it; try again later' : undefined;
 }
+
+/** A member carries out `spec.restore` for one disk, which would leave the volumes newer than the root disk. */
+export const admitSpecRestore: AdmissionRule = ({ kind, object, place, stored }, { store }) => {
+  if (kind.prefix !== prefixOf(instances) || stored === undefined) return undefined;
+  const path = ['spec', 'restore'];
+  const name = valueAt(object, [...path, 'snapshot']);
+  if (typeof name !== 'string' || isDeepStrictEqual(valueAt(object, path), valueAt(stored, path)))
+    return undefined;
+  if (!hasVolumes(viewStore(store).get(snapshots, { ...place, name }))) return undefined;
+  throw invalidObject(kind.served, place.name, [
+    fieldCause.forbidden('spec.restore', explainSpecRestore(name)),
+  ]);
+};

@@ -1,14 +1,13 @@
 import { randomBytes } from 'node:crypto';
+import { buildCapture, buildGroupCapture, nameCapture } from '../../api/capture/build-capture.ts';
 import { backupLabel } from '../../api/cluster/backup.ts';
 import { lacksFeature } from '../../api/cluster/features.ts';
 import { findCondition } from '../../api/conditions.ts';
-import { formatTimestamp } from '../../api/formats/timestamp.ts';
 import { clusters, snapshots } from '../../api/generated/resources.ts';
 import type { Snapshot, SnapshotOf } from '../../api/generated/snapshot.ts';
 import { clusterName } from '../../api/names.ts';
 import { readyCondition } from '../../api/report-condition.ts';
 import { formatKey, keyOf } from '../../api/resource.ts';
-import { nameSnapshotOf } from '../../api/storage/snapshot-names.ts';
 import { findSource, waitingForGroupReason } from '../../api/storage/snapshot-source.ts';
 import { atMostEvery } from '../../base/at-most-every.ts';
 import { describeError } from '../../base/describe-error.ts';
@@ -34,8 +33,6 @@ const memberCheckMs = 2_000;
 const patienceMs = 60_000;
 // The timeout for taking a snapshot. It is long because a pool without native snapshots copies the disk.
 const longestTakingMs = 6 * 3_600_000;
-// The snapshots expire after this time, in case the member that writes the backup dies before it deletes them.
-const snapshotLifeMs = 48 * 3_600_000;
 const replaced = 'it was replaced by another object with the same name';
 
 /**
@@ -86,18 +83,29 @@ async function captureTogether(
   capture: Capture,
   signal: AbortSignal,
 ): Promise<void> {
-  // `recoverDisk` relies on this name to recognize a backup's leftover snapshot that has no Snapshot object.
-  const word = `backup-tmp-${randomBytes(3).toString('hex')}`;
-  const names = new Map(subjects.map((subject) => [subject, nameSnapshotOf(describeSource(subject), word)]));
+  const { namespace = '' } = subjects[0] ?? {};
+  // `recoverDisk` relies on the form of the ID to recognize a backup's leftover snapshot that has no Snapshot object.
+  const id = randomBytes(3).toString('hex');
+  const request = {
+    purpose: 'backup',
+    id,
+    owner: capture.schedule,
+    namespace,
+    nowMs: deps.clock.now(),
+  } as const;
+  const disks = subjects.map(describeSource);
+  const parts = capture.hasGroups
+    ? buildGroupCapture(request, disks)
+    : disks.map((of) => buildCapture(request, of));
+  const names = new Map(subjects.map((subject) => [subject, nameCapture(request, describeSource(subject))]));
   const blocker =
-    (await createSnapshots(deps, names, capture, signal)) ??
+    (await createSnapshots(deps, subjects, parts, signal)) ??
     (await waitForSnapshots(deps, names, capture, signal));
   if (blocker === undefined) return;
   capture.results.set(blocker.subject.uid, blocker.error);
   const others = subjects.filter((subject) => subject !== blocker.subject);
   if (others.length === 0) return;
-  for (const [{ namespace }, name] of names)
-    await deps.clusterApi.delete(snapshots, { namespace, name }, {}, signal);
+  for (const name of names.values()) await deps.clusterApi.delete(snapshots, { namespace, name }, {}, signal);
   for (const { uid } of others) capture.results.delete(uid);
   await captureTogether(deps, others, capture, signal);
 }
@@ -108,21 +116,14 @@ interface Blocker {
 }
 
 async function createSnapshots(
-  { clusterApi, clock }: ContentDeps,
-  names: ReadonlyMap<Wanted, string>,
-  { schedule, hasGroups }: Capture,
+  { clusterApi }: ContentDeps,
+  subjects: Group,
+  parts: readonly Snapshot[],
   signal: AbortSignal,
 ): Promise<Blocker | undefined> {
-  const { apiVersion, kind } = snapshots;
-  const shared = {
-    expiresAt: formatTimestamp(clock.now() + snapshotLifeMs),
-    ...(hasGroups && { group: [...names.values()] }),
-  };
-  for (const [subject, name] of names) {
-    const metadata = { namespace: subject.namespace, name, labels: { [backupLabel]: schedule } };
-    const spec = { of: describeSource(subject), ...shared };
+  for (const [index, subject] of subjects.entries()) {
     try {
-      await clusterApi.create(snapshots, { apiVersion, kind, metadata, spec }, signal);
+      await clusterApi.create(snapshots, parts[index] as Snapshot, signal); // there is one for each subject
     } catch (error) {
       return { subject, error: toError(error) };
     }

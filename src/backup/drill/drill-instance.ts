@@ -9,12 +9,14 @@ import { readyCondition } from '../../api/report-condition.ts';
 import { describeError } from '../../base/describe-error.ts';
 import { briefLine } from '../../base/plain-line.ts';
 import { watchUntil } from '../../runtime/watch-until.ts';
-import { createDrillNamespace, type NamespaceDeps } from './drill-namespaces.ts';
+import { createDrillNamespace, type NamespaceDeps, longestRemovalMs } from './drill-namespaces.ts';
 import type { Candidate, InstanceResult } from './plan-drill.ts';
 
 interface Trial extends Candidate {
   readonly schedule: BackupSchedule;
   readonly backup: string;
+  /** The instances that have to serve before it starts, in order. */
+  readonly after: readonly string[];
   /** Reports progress. Throws if the drill was cancelled. */
   readonly report: (message: string) => Promise<unknown>;
 }
@@ -25,14 +27,14 @@ const longestRestoreMs = 12 * 3_600_000;
 // How long an instance must keep running. Without a probe, an instance that crashes at once would otherwise pass.
 const steadySeconds = 5;
 
-/** Restores one instance into a new namespace, and checks it. The caller removes the namespace. */
+/** Restores one instance after its dependencies into a new namespace, and checks it. The caller removes the namespace. */
 export async function drillInstance(
   deps: NamespaceDeps,
   trial: Trial,
   signal: AbortSignal,
 ): Promise<InstanceResult> {
   const { clock } = deps;
-  const { backup, name, namespace, report, schedule } = trial;
+  const { after, backup, name, namespace, report, schedule } = trial;
   const startMs = clock.monotonicMs();
   const end = (passed: boolean, message: string): InstanceResult => ({
     namespace,
@@ -43,12 +45,24 @@ export async function drillInstance(
     durationSeconds: Math.round((clock.monotonicMs() - startMs) / 1_000),
   });
   try {
-    await report(`restoring ${namespace}/${name}`);
     const metadata = await createDrillNamespace(deps, schedule, signal);
-    await restore(deps, trial, metadata, signal);
-    await report(`checking ${namespace}/${name}`);
     const { timeoutSeconds = defaultTimeoutSeconds } = schedule.spec.drill ?? {};
-    return end(true, await check(deps, { namespace: metadata.name, name }, timeoutSeconds, signal));
+    const test = async (instance: string): Promise<string> => {
+      await report(`restoring ${namespace}/${instance}`);
+      await restore(deps, { ...trial, name: instance }, metadata, signal);
+      await report(`checking ${namespace}/${instance}`);
+      return check(deps, { namespace: metadata.name, name: instance }, timeoutSeconds, signal);
+    };
+    for (const dependency of after) {
+      await test(dependency).catch((error: unknown) => {
+        throw new Error(`it starts after ${dependency}, which was ${describeError(error)}`, { cause: error });
+      });
+      await removeRestore(deps, metadata.name, signal);
+    }
+    return end(
+      true,
+      (await test(name)) + (after.length === 0 ? '' : `; it started after ${after.join(', ')}`),
+    );
   } catch (error) {
     signal.throwIfAborted();
     return end(false, describeError(error));
@@ -80,6 +94,17 @@ async function restore(
     }
     if (clock.monotonicMs() < untilMs) return undefined;
     throw new Error(`not restored in ${longestRestoreMs / 3_600_000} hours`);
+  });
+}
+
+/** Frees the name for the next restore. The cleanup of a drill knows only this name. */
+async function removeRestore(deps: NamespaceDeps, name: string, signal: AbortSignal): Promise<void> {
+  await deps.clusterApi.delete(backupRestores, { name }, {}, signal);
+  const untilMs = deps.clock.monotonicMs() + longestRemovalMs;
+  await watchUntil({ ...deps, signal }, backupRestores, { name }, (seen) => {
+    if (seen === undefined) return true;
+    if (deps.clock.monotonicMs() < untilMs) return undefined;
+    throw new Error(`BackupRestore ${name} was not removed in time`);
   });
 }
 

@@ -13,7 +13,7 @@ export interface NamespaceDeps {
 }
 
 const pollMs = 200;
-const longestRemovalMs = 10 * 60_000;
+export const longestRemovalMs = 10 * 60_000;
 
 /**
  * Creates the namespace of a drill, and returns its metadata, which the drill's BackupRestore uses too. Both are
@@ -54,7 +54,7 @@ export async function deleteDrillNamespaces(
 }
 
 /**
- * Deletes the drill namespaces and waits until they are gone, so that a drill never needs capacity for more than one instance.
+ * Deletes the drill namespaces and waits until they are gone, so that a drill needs capacity for only one test at a time.
  */
 export async function removeDrillNamespaces(
   deps: NamespaceDeps,

@@ -1,10 +1,12 @@
 import { randomBytes } from 'node:crypto';
 import { isApiError } from '../../api/api-error.ts';
 import type { BackupSchedule, BackupScheduleStatus } from '../../api/generated/backup-schedule.ts';
-import { backupSchedules as resource, members } from '../../api/generated/resources.ts';
+import { backupSchedules as resource, members, instances } from '../../api/generated/resources.ts';
 import { isUnheard } from '../../api/healing/is-unheard.ts';
+import { orderBootDependencies } from '../../api/instance/boot-dependencies.ts';
 import { describeError } from '../../base/describe-error.ts';
 import { briefLine } from '../../base/plain-line.ts';
+import { selectKind } from '../../restore/kinds.ts';
 import { commit } from '../../runtime/commit.ts';
 import { createInformer } from '../../runtime/create-informer.ts';
 import { ownKeys } from '../../runtime/key-stream.ts';
@@ -120,11 +122,14 @@ async function run(
   const { name } = stored.metadata;
   let backup = findNewestBackup(stored);
   if (backup === undefined) return { state: 'Skipped', message: 'there is no backup yet' };
-  const { sample, cursor } = chooseSample(await listInstances(deps, stored, backup, signal), stored);
+  const items = await listInstances(deps, stored, backup, signal);
+  const { sample, cursor } = chooseSample(items, stored);
   if (sample.length === 0) return { state: 'Skipped', message: `backup ${backup} has no instance` };
   const results: InstanceResult[] = [];
   await removeDrillNamespaces(deps, name, signal);
   for (const [at, { namespace, name: instance }] of sample.entries()) {
+    const beside = items.flatMap((item) => (item.namespace === namespace ? (item.object ?? []) : []));
+    const after = orderBootDependencies(instance, selectKind(beside, instances));
     const notify = (step: string): Promise<BackupSchedule> => {
       const progress = { ...running, message: `${at + 1} of ${sample.length}: ${step}` };
       return report(
@@ -138,7 +143,7 @@ async function run(
     const attempt = async (
       id: string,
     ): Promise<{ readonly result: InstanceResult; readonly newest: string }> => {
-      const trial = { schedule: stored, backup: id, namespace, name: instance, report: notify };
+      const trial = { schedule: stored, backup: id, namespace, name: instance, after, report: notify };
       const result = await drillInstance(deps, trial, signal);
       const current = await notify(`removing ${namespace}/${instance}`);
       await removeDrillNamespaces(deps, name, signal);

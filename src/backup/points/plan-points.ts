@@ -17,7 +17,13 @@ export function groupItems({
   missing,
 }: Pick<BackupIndex, 'items' | 'missing'>): Map<string, PointItem[]> {
   const all = [
-    ...items.map(({ kind, namespace, name, sizeBytes }) => ({ kind, namespace, name, sizeBytes })),
+    ...items.map(({ kind, namespace, name, sizeBytes, capture }) => ({
+      kind,
+      namespace,
+      name,
+      sizeBytes,
+      ...(capture && { capture }),
+    })),
     ...missing.map(({ kind, namespace, name }) => ({ kind, namespace, name, missing: true })),
   ].toSorted((a, b) => compareText(a.kind, b.kind) || compareText(a.name, b.name));
   const groups = new Map<string, PointItem[]>();

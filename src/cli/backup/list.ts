@@ -1,4 +1,5 @@
 import { isApiError } from '../../api/api-error.ts';
+import { describeCapture } from '../../api/capture/consistency.ts';
 import { humanizeBytes } from '../../api/formats/quantity.ts';
 import type { BackupSchedule } from '../../api/generated/backup-schedule.ts';
 import { backupSchedules } from '../../api/generated/resources.ts';
@@ -78,4 +79,5 @@ const backupColumns: readonly Column<BackupLabel>[] = [
     title: 'ADDED',
     cell: ({ addedBytes }) => (addedBytes === undefined ? undefined : humanizeBytes(addedBytes)),
   },
+  { title: 'CONSISTENCY', cell: ({ consistency }) => describeCapture({ consistency }) },
 ];

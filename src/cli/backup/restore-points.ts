@@ -1,3 +1,4 @@
+import { combineCaptures, describeCapture, isTorn } from '../../api/capture/consistency.ts';
 import {
   countPointItems,
   findPointItem,
@@ -60,6 +61,17 @@ export async function listPoints(
           .map((item) => `${nameSource(item)}${item.missing === true ? ' (missing)' : ''}`)
           .join(', '),
       isWide: true,
+    },
+    {
+      title: 'CONSISTENCY',
+      cell: (one) =>
+        describeCapture(
+          combineCaptures(
+            itemsOf(one)
+              .filter(({ missing }) => missing !== true)
+              .map(({ capture }) => capture),
+          ),
+        ),
     },
   ];
   const points = (await fetchPoints(connection)).filter((one) => itemsOf(one).length > 0);
@@ -124,6 +136,10 @@ function choosePoint(
   if (findPointItem(newest, of)?.missing === true)
     throw new Error(
       `${nameSource(of)} is missing from backup ${newest.metadata.name}, so choose another with --id; ${advice}`,
+    );
+  if (id === undefined && isTorn(findPointItem(newest, of)?.capture))
+    throw new Error(
+      `${nameSource(of)} is torn in backup ${newest.metadata.name}, so choose a backup with --id; ${advice}`,
     );
   return newest;
 }

@@ -1,7 +1,7 @@
 import { createReadStream } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import { parse } from 'node:path';
-import { specForImport, volumeSpecForImport } from '../../api/formats/export-index.ts';
+import { specForImport, volumeSpecForImport, renameVolumes } from '../../api/formats/export-index.ts';
 import type { Instance, InstanceSpec } from '../../api/generated/instance.ts';
 import {
   instances,
@@ -10,6 +10,7 @@ import {
   storagePools,
   storageVolumes,
 } from '../../api/generated/resources.ts';
+import type { StorageVolumeSpec } from '../../api/generated/storage-volume.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
 import type { Resource } from '../../api/resource.ts';
 import { systemClock } from '../../base/clock.ts';
@@ -84,9 +85,22 @@ async function importInstance(
   if (instance === undefined) throw new UsageError(`${file} contains a volume; use "muster volume import"`);
   const name = given ?? instance.name;
   await requireFreeName(asClient(connection), name).catch(throwAsUsage);
-  const free = await freeAddresses(connection, specForImport(instance.spec, 'import'));
+  const renamed = renameVolumes(instance, archive.volumes ?? [], name);
+  const volumes = renamed.volumes.map((one) => ({ ...one, spec: fitVolume(one.spec, flags) }));
+  const free = await freeAddresses(connection, specForImport(renamed.spec, 'import'));
   const { spec } = await place(connection, name, await applyOverrides(connection, free, flags), flags);
-  await upload(connection, { instance: { ...instance, name, spec } }, archive);
+  await upload(connection, { instance: { ...instance, name, spec } }, { ...archive, volumes });
+}
+
+function fitVolume(
+  spec: StorageVolumeSpec,
+  { size, storage = spec.pool }: PlaceFlags & SizeFlags,
+): StorageVolumeSpec {
+  return {
+    ...spec,
+    pool: storage,
+    ...(size === false && spec.contentType !== 'block' && { size: undefined }),
+  };
 }
 
 async function freeAddresses(connection: ClusterConnection, wanted: InstanceSpec): Promise<InstanceSpec> {

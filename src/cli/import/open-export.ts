@@ -9,6 +9,7 @@ import {
   snapshotEntry,
   type ExportedDisk,
   type ExportIndex,
+  volumeEntry,
 } from '../../api/formats/export-index.ts';
 import { readRange, type Range } from '../../base/nameless-file.ts';
 import { tarBlockBytes } from '../../base/tar/header.ts';
@@ -48,6 +49,7 @@ export async function openExport(
       index,
       disk: locate(diskEntry, index.disk),
       snapshots: index.snapshots.map((one) => ({ ...one, disk: locate(snapshotEntry(one.name), one) })),
+      volumes: index.volumes?.map((one, position) => ({ ...one, disk: locate(volumeEntry(position), one) })),
       [Symbol.asyncDispose]: () => file.close(),
     };
   } catch (cause) {

@@ -7,6 +7,8 @@ import {
   type ExportedSnapshot,
   type ExportIndex,
   type ImportStatus,
+  type ExportedVolume,
+  volumeEntry,
 } from '../../api/formats/export-index.ts';
 import { systemClock } from '../../base/clock.ts';
 import { showText } from '../../base/tar/entry.ts';
@@ -29,6 +31,7 @@ export interface LocalDisk {
 export interface LocalDisks {
   readonly disk: LocalDisk;
   readonly snapshots: readonly (Omit<ExportedSnapshot, keyof ExportedDisk> & { readonly disk: LocalDisk })[];
+  readonly volumes?: readonly (ExportedVolume & { readonly disk: LocalDisk })[] | undefined;
 }
 
 /** The object to create, with its name and spec. */
@@ -80,6 +83,7 @@ export async function upload(
     );
   await complete?.();
   if (isQuiet) return;
+  for (const volume of disks.volumes ?? []) console.error(`Volume ${showText(volume.name)} imported`);
   const count = `with ${disks.snapshots.length} snapshots`;
   console.error(
     kind === 'Instance'
@@ -102,15 +106,17 @@ async function send(
 /** Packs an export with its index first, so that the server can reject it before the disks are sent. */
 async function* pack(
   subject: Subject,
-  { disk, snapshots }: LocalDisks,
+  { disk, snapshots, volumes = [] }: LocalDisks,
   show: (percent: number) => void,
 ): AsyncGenerator<Buffer> {
   const nowMs = systemClock.now();
   const listed = snapshots.map(({ disk: { described }, ...snapshot }) => ({ ...snapshot, ...described }));
-  yield formatIndex({ ...subject, disk: disk.described, snapshots: listed }, nowMs);
+  const attached = volumes.length === 0 ? undefined : volumes.map(({ disk: _disk, ...volume }) => volume);
+  yield formatIndex({ ...subject, volumes: attached, disk: disk.described, snapshots: listed }, nowMs);
   const files = [
     [diskEntry, disk] as const,
     ...snapshots.map((one) => [snapshotEntry(one.name), one.disk] as const),
+    ...volumes.map((one, position) => [volumeEntry(position), one.disk] as const),
   ];
   const allBytes = files.reduce((sum, [, { sizeBytes }]) => sum + sizeBytes, 0);
   let sentBytes = 0;

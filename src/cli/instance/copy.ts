@@ -6,7 +6,7 @@ import { withdrawRename } from '../../operations/withdraw-rename.ts';
 import type { ClusterConnection } from '../shared/cluster-connection.ts';
 import { requireRemoteImage } from '../image/fetch-image.ts';
 import { choosePlace, type PlaceFlags } from './shared/choose-place.ts';
-import { reportVolumes } from './shared/attached-volumes.ts';
+import { reportVolumes, requireWithVolumes } from './shared/attached-volumes.ts';
 import { findNameReferences } from './shared/find-name-references.ts';
 import { getInstance } from './shared/instance-access.ts';
 import { classifyProgress } from '../../api/instance/instance-progress.ts';
@@ -26,12 +26,16 @@ import { runOperation } from '../shared/run-operation.ts';
 
 const { apiVersion, kind } = instances;
 
+interface CopyFlags extends OverrideFlags, PlaceFlags {
+  readonly withVolumes?: boolean;
+}
+
 /** As in LXD, the copy is not started: the user may not want two identical instances to run at once. */
 export async function copyInstance(
   connection: ClusterConnection,
   source: string,
   name: string,
-  flags: OverrideFlags & PlaceFlags & TransferFlags,
+  flags: CopyFlags & TransferFlags,
 ): Promise<void> {
   if ([source, name].some((one) => /^[./]|:\//.test(one)))
     throw new UsageError(
@@ -54,7 +58,7 @@ async function copyBeside(
   connection: ClusterConnection,
   source: string,
   name: string,
-  flags: OverrideFlags & PlaceFlags & WaitFlags,
+  flags: CopyFlags & WaitFlags,
 ): Promise<void> {
   const { clusterApi, namespace, signal } = connection;
   const word = parseSnapshotWord(source);
@@ -63,20 +67,29 @@ async function copyBeside(
     throw new UsageError(`instance "${name}" already exists`);
   const changed = await applyOverrides(connection, withoutIdentity(instance.spec), flags);
   const place = await choosePlace(connection, { ...instance, spec: changed }, flags);
-  await reportVolumes(connection, instance, `is not copied: ${name} uses the same one`);
+  const { withVolumes } = flags;
+  if (withVolumes === true) await requireWithVolumes(connection, 'copy');
+  else
+    await reportVolumes(
+      connection,
+      instance,
+      `is not copied: ${name} uses the same one; pass --with-volumes to copy it`,
+    );
   const snapshot = await chooseSnapshot(connection, instance, word?.snapshot);
   const spec = { ...changed, ...place, running: false };
   // Validate the copy in a dry run first. The API's error names the field and the rule, which the message of a failed
   // Operation cannot.
   const trial = { ...spec, from: { kind: 'Snapshot', name: 'any' } } as const;
-  await clusterApi.create(
-    instances,
-    { apiVersion, kind, metadata: { namespace, name }, spec: trial },
-    signal,
-    { isDryRun: true },
-  );
+  // With its own volumes, the copy differs from this spec.
+  if (withVolumes !== true)
+    await clusterApi.create(
+      instances,
+      { apiVersion, kind, metadata: { namespace, name }, spec: trial },
+      signal,
+      { isDryRun: true },
+    );
   const to = buildCopyTarget(instance, name, spec);
-  await runOperation(connection, instance, { action: 'Copy', snapshot, to }, flags);
+  await runOperation(connection, instance, { action: 'Copy', snapshot, to, withVolumes }, flags);
   if (flags.wait === false) return;
   console.error(`Instance ${name} copied from ${source}; "muster start ${name}" starts it`);
 }

@@ -1,7 +1,9 @@
+import { hasVolumes } from '../../api/capture/with-volumes.ts';
 import { isTrue } from '../../api/conditions.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import { images, snapshots } from '../../api/generated/resources.ts';
 import type { Snapshot } from '../../api/generated/snapshot.ts';
+import { classifyProgress } from '../../api/instance/instance-progress.ts';
 import { shouldRun } from '../../api/instance/should-run.ts';
 import {
   chooseName,
@@ -14,14 +16,16 @@ import { requireFeatureLevel } from '../cluster/shared/require-feature-level.ts'
 import { findUsageHint } from '../program/lxc-words.ts';
 import type { ClusterConnection } from '../shared/cluster-connection.ts';
 import { runOperation } from '../shared/run-operation.ts';
-import { reportVolumes } from './shared/attached-volumes.ts';
+import { reportVolumes, requireWithVolumes } from './shared/attached-volumes.ts';
 import { getInstance } from './shared/instance-access.ts';
 import { explainSnapshot, getSnapshot, listSnapshots } from './shared/snapshot-access.ts';
-import { takeSnapshotOf } from './shared/take-snapshot.ts';
+import { takeSnapshotOf, warnOfFlaw } from './shared/take-snapshot.ts';
+import { waitForInstance } from './shared/wait-for-instance.ts';
 
 interface SnapshotFlags {
   readonly expiry?: string;
   readonly stateful?: boolean;
+  readonly withVolumes?: boolean;
 }
 
 /** The subcommands of `incus snapshot`. They are valid instance names too. */
@@ -31,7 +35,7 @@ export async function takeSnapshot(
   connection: ClusterConnection,
   name: string,
   given: string | undefined,
-  { expiry, stateful }: SnapshotFlags,
+  { expiry, stateful, withVolumes }: SnapshotFlags,
 ): Promise<void> {
   const instance = await getInstance(connection, name).catch((error: unknown) => {
     if (!(error instanceof UsageError && incusWords.has(name))) throw error;
@@ -39,6 +43,7 @@ export async function takeSnapshot(
       `this command creates a snapshot: muster snapshot INSTANCE [NAME]\n${findUsageHint('snapshot')}`,
     );
   });
+  if (withVolumes === true) await requireWithVolumes(connection, 'snapshot');
   if (stateful === true) requireMemory(instance);
   const snapshot = given ?? chooseName(await listSnapshots(connection, instance));
   requireDisk(instance);
@@ -47,8 +52,12 @@ export async function takeSnapshot(
     name: nameSnapshot({ instance: name, snapshot }),
     expiry,
     stateful,
+    withVolumes,
   } as const;
   const taken = await takeSnapshotOf(connection, order);
+  const why =
+    withVolumes === true ? 'it is read-only, or not on its member' : 'pass --with-volumes to include it';
+  await reportVolumes(connection, instance, `is not in the snapshot; ${why}`, taken);
   console.error(`Snapshot ${name}/${shortNameOf(taken)} created`);
 }
 
@@ -67,19 +76,29 @@ export async function restoreSnapshot(
   connection: ClusterConnection,
   name: string,
   snapshot: string,
-  { withSettings }: { readonly withSettings?: boolean },
+  { withSettings, withoutVolumes }: { readonly withSettings?: boolean; readonly withoutVolumes?: boolean },
 ): Promise<void> {
   if (withSettings === true)
     await requireFeatureLevel(connection, 'snapshotSettings', 'restore --with-settings');
   const instance = await getInstance(connection, name);
   const found = await getSnapshot(connection, instance, snapshot);
   if (!isTrue(found.status, 'Ready')) throw new Error(`${name}/${snapshot}: ${explainSnapshot(found)}`);
-  await reportVolumes(connection, instance, 'is not restored; use "muster volume restore" for it');
+  warnOfFlaw(found);
+  const withVolumes = hasVolumes(found) ? withoutVolumes !== true : undefined;
+  await reportVolumes(
+    connection,
+    instance,
+    'is not restored; use "muster volume restore" for it',
+    withVolumes ? found : undefined,
+  );
   await runOperation(connection, instance, {
     action: 'Restore',
     snapshot: found.metadata.name,
     withSettings,
+    withVolumes,
   });
+  if (withVolumes === true)
+    await waitForInstance(connection, instance, { evaluate: classifyProgress, done: 'is restored' });
   console.error(`Instance ${name} restored from snapshot ${name}/${shortNameOf(found)}`);
 }
 
@@ -104,6 +123,7 @@ export async function publishInstance(
       `image "${name}" already exists; pass --reuse to replace it, or --alias for another name`,
     );
   const snapshot = await chooseSnapshot(connection, instance, word?.snapshot);
+  await reportVolumes(connection, instance, 'is not in the image');
   await runOperation(connection, instance, { action: 'Publish', snapshot, to: { name, replace: reuse } });
   console.error(`image "${name}" published`);
 }
@@ -114,7 +134,11 @@ export async function chooseSnapshot(
   instance: Instance,
   snapshot: string | undefined,
 ): Promise<string | undefined> {
-  if (snapshot !== undefined) return (await getSnapshot(connection, instance, snapshot)).metadata.name;
+  if (snapshot !== undefined) {
+    const found = await getSnapshot(connection, instance, snapshot);
+    warnOfFlaw(found);
+    return found.metadata.name;
+  }
   requireDisk(instance);
   return undefined;
 }

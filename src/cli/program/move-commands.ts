@@ -21,6 +21,10 @@ export function addMoveCommands(program: Command): void {
       'storage pool for the root disk; between clusters or namespaces, also for its volumes',
     )
     .option('--refresh', 'between clusters: update an existing stopped copy')
+    .option(
+      '--with-volumes',
+      'also copy its writable volumes, as NAME-VOLUME; between clusters or namespaces, they are always copied',
+    )
     .option('--instance-only', 'between clusters or namespaces: omit its snapshots')
     .addOption(targetProjectOption())
     .addOption(listOption('-c, --config <key=value>', 'a setting to change'))

@@ -1,4 +1,4 @@
-import type { Command } from 'commander';
+import { type Command, Option } from 'commander';
 import { instanceCommandMs } from '../instance/shared/wait-for-instance.ts';
 import {
   addNamespaced,
@@ -17,6 +17,9 @@ export function addSnapshotCommands(program: Command): void {
     .description('create a snapshot of an instance, even while it runs')
     .option('--expiry <duration>', 'how long to keep it, such as 7d; default: forever')
     .option('--stateful', 'include the memory state of a running virtual machine')
+    .addOption(
+      new Option('--with-volumes', 'include its writable volumes, at the same instant').conflicts('stateful'),
+    )
     .addOption(namespaceOption())
     .action(doesInCluster(async () => (await load()).takeSnapshot, instanceCommandMs));
   addNamespaced(
@@ -25,6 +28,7 @@ export function addSnapshotCommands(program: Command): void {
     'restore an instance from a snapshot; later changes are lost',
   )
     .option('--with-settings', 'also restore the settings that the instance had then')
+    .option('--without-volumes', 'restore only the root disk, although the snapshot has volumes')
     .action(doesInCluster(async () => (await load()).restoreSnapshot, instanceCommandMs));
   program
     .command('publish <instance>')
@@ -39,6 +43,7 @@ export function addSnapshotCommands(program: Command): void {
     .command('export <instance> [file]')
     .description('export an instance with its snapshots to a file, even while it runs')
     .option('--instance-only', 'omit its snapshots')
+    .option('--with-volumes', 'include its writable volumes, without their snapshots')
     .addOption(namespaceOption())
     .action(doesInCluster(async () => (await import('../export.ts')).exportInstance, longestMs));
   program

@@ -1,3 +1,4 @@
+import { describeCapture } from '../../api/capture/consistency.ts';
 import { findCondition } from '../../api/conditions.ts';
 import type { Replicator } from '../../api/generated/replicator.ts';
 import { clusterLinks, replicators, transfers } from '../../api/generated/resources.ts';
@@ -31,6 +32,7 @@ const columns: readonly Column<Replicator>[] = [
   { title: 'LAST RUN', cell: ({ status }) => status?.lastRunAt },
   { title: 'STATUS', cell: ({ status }) => status?.lastRunStatus },
   { title: 'LAG', cell: ({ status }) => describeLag(status?.copiedAt) },
+  { title: 'CONSISTENCY', cell: ({ status }) => status?.copiedAt && describeCapture(status.capture) },
 ];
 
 const transferColumns: readonly Column<Transfer>[] = [

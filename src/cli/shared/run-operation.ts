@@ -3,7 +3,7 @@ import { isApiError } from '../../api/api-error.ts';
 import { findCondition } from '../../api/conditions.ts';
 import type { Operation } from '../../api/generated/operation.ts';
 import { operations } from '../../api/generated/resources.ts';
-import { buildOperation, type OperationRequest, bringsBack } from '../../api/operation.ts';
+import { buildOperation, type OperationRequest, bringsBack, restoresVolumes } from '../../api/operation.ts';
 import { snapshotSources } from '../../api/storage/snapshot-source.ts';
 import { systemClock } from '../../base/clock.ts';
 import { advanceOperation, hasFinished } from '../../operations/advance-operation.ts';
@@ -88,7 +88,7 @@ function createsResult({ spec }: Operation): boolean {
 
 function isStuck(operation: Operation, stoodMs: number): boolean {
   const { spec, status } = operation;
-  const isSilent = createsResult(operation) || bringsBack(spec);
+  const isSilent = createsResult(operation) || bringsBack(spec) || restoresVolumes(spec);
   const { reason = 'Running' } = findCondition(status, 'Ready') ?? {};
   // `Changed` does not mean blocked: it is the reason only between a cancellation and the controller's next pass.
   const isBlocked = reason !== 'Running' && reason !== 'Changed';

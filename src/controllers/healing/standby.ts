@@ -1,10 +1,15 @@
 import { isApiError } from '../../api/api-error.ts';
+import { buildCapture, buildGroupCapture, nameCapture } from '../../api/capture/build-capture.ts';
+import { evaluateCapture } from '../../api/capture/evaluate-capture.ts';
+import { lacksFeature } from '../../api/cluster/features.ts';
+import { findShutdown } from '../../api/cluster/shutdown.ts';
 import { findCondition, setCondition } from '../../api/conditions.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import { instances, snapshots } from '../../api/generated/resources.ts';
 import type { Snapshot } from '../../api/generated/snapshot.ts';
-import { standbyLabel } from '../../api/storage/snapshot-names.ts';
-import { listCopiedDisks, nameStandbySnapshot } from '../../api/healing/standby.ts';
+import { clusterName } from '../../api/names.ts';
+import { keyBeside } from '../../api/resource.ts';
+import { listCopiedDisks, nameRound, freshCondition } from '../../api/healing/standby.ts';
 import { isDeleting } from '../../reconcilers/finalizers.ts';
 import { planStandby, describeStandby, type StandbyFacts } from '../../reconcilers/healing/standby.ts';
 import { findRootDisk } from '../../reconcilers/instance/devices.ts';
@@ -13,7 +18,7 @@ import { mergeKeys, ownKeys, relatedKeys } from '../../runtime/key-stream.ts';
 import { commitDraft } from '../commit-draft.ts';
 import type { Controller, ControllerTools } from '../controller.ts';
 import { createKeyedController } from '../keyed-controller.ts';
-import { listCarriedVolumes } from '../views/carried-volumes.ts';
+import { listCarriedVolumes, listLocalVolumes } from '../views/carried-volumes.ts';
 import { keyOfStandby } from '../views/indexes.ts';
 import { findSharedPool } from '../views/shared-storage.ts';
 import type { World } from '../views/world.ts';
@@ -21,7 +26,6 @@ import { findAllowedGroups } from '../views/place-finder.ts';
 
 type Tools = ControllerTools & { readonly clusterApi: ClusterApi };
 
-const freshCondition = 'StandbyFresh';
 // Polled, because an aging copy causes no event.
 const recheckMs = 5_000;
 
@@ -44,7 +48,8 @@ export function createStandbyController(world: World, tools: Tools): Controller 
         isConcerned(stored) && !isDeleting(stored.metadata)
           ? await reconcileStatus(world, tools, stored, signal)
           : undefined;
-      await reconcileSnapshots(tools, written, world.indexes.snapshotsByStandby.of(key), signal);
+      const wanted = written === undefined ? [] : buildSnapshots(world, written, tools.clock.now());
+      await reconcileSnapshots(tools, written, wanted, world.indexes.snapshotsByStandby.of(key), signal);
       return isConcerned(written) ? { recheckMs } : undefined;
     },
   });
@@ -61,10 +66,19 @@ export function gatherStandbyFacts(
   nowMs: number,
 ): StandbyFacts {
   const pool = findRootDisk(references.devicesOf(instance))?.pool;
+  const volumes = listCarriedVolumes(instance, { informers, references });
+  const { next } = instance.status?.standby ?? {};
+  const names = next && listCopiedDisks(instance, next).map((disk) => nameCapture(nameRound(next), disk));
   return {
+    capture:
+      names && evaluateCapture(names.map((name) => informers.snapshots.get(keyBeside(instance, name)))),
+    shutdown: findShutdown(informers.clusters.get(clusterName))?.request,
+    strandedVolumes: listLocalVolumes(instance, { informers, references })
+      .filter((volume) => !volumes.includes(volume))
+      .map(({ metadata }) => metadata.name),
     findPlace,
     nowMs,
-    volumes: listCarriedVolumes(instance, { informers, references }),
+    volumes,
     localPool: findSharedPool(informers, pool) === undefined ? pool : undefined,
     allowedGroups: findAllowedGroups(informers, instance),
     getMember: (member) => informers.members.get(member),
@@ -88,18 +102,26 @@ async function reconcileStatus(
     status.conditions = status.conditions?.filter(({ type }) => type !== freshCondition);
   else setCondition(status, { type: freshCondition, ...fresh }, nowMs);
   const written = await commitDraft(clusterApi, { resource: instances, stored, draft }, signal);
-  if (fresh?.reason === 'TooOld' && findCondition(stored.status, freshCondition)?.reason !== 'TooOld')
-    events.record(stored, 'Warning', 'StandbyTooOld', fresh.message);
+  // A volume that was just attached is not worth a warning, because the next copy has it.
+  const isAtRisk =
+    fresh?.reason === 'TooOld' || (fresh?.reason === 'Incomplete' && facts.strandedVolumes?.length !== 0);
+  if (isAtRisk && findCondition(stored.status, freshCondition)?.reason !== fresh.reason)
+    events.record(
+      stored,
+      'Warning',
+      fresh.reason === 'TooOld' ? 'StandbyTooOld' : 'StandbyIncomplete',
+      fresh.message,
+    );
   return written;
 }
 
 async function reconcileSnapshots(
   { clusterApi, events }: Tools,
   instance: Instance | undefined,
+  wanted: readonly Snapshot[],
   found: readonly Snapshot[],
   signal: AbortSignal,
 ): Promise<void> {
-  const wanted = instance === undefined ? [] : buildSnapshots(instance);
   const lacks = (list: readonly Snapshot[]) => (one: Snapshot) =>
     list.every(({ metadata }) => metadata.name !== one.metadata.name);
   for (const { metadata } of found.filter(lacks(wanted))) {
@@ -114,18 +136,12 @@ async function reconcileSnapshots(
   }
 }
 
-function buildSnapshots(instance: Instance): readonly Snapshot[] {
+function buildSnapshots({ informers }: World, instance: Instance, nowMs: number): readonly Snapshot[] {
   const next = instance.status?.standby?.next;
   if (next === undefined) return [];
-  const { namespace = 'default' } = instance.metadata;
-  return listCopiedDisks(instance, next).map((disk) => ({
-    apiVersion: snapshots.apiVersion,
-    kind: snapshots.kind,
-    metadata: {
-      namespace,
-      name: nameStandbySnapshot(disk, next),
-      labels: { [standbyLabel]: instance.metadata.name },
-    },
-    spec: { of: { kind: disk.kind, name: disk.name } },
-  }));
+  const { name: owner, namespace = 'default' } = instance.metadata;
+  const [request, disks] = [{ ...nameRound(next), namespace, owner, nowMs }, listCopiedDisks(instance, next)];
+  return lacksFeature(informers.clusters.get(clusterName)?.status, 'snapshotGroups')
+    ? disks.map((of) => buildCapture(request, of))
+    : buildGroupCapture(request, disks);
 }

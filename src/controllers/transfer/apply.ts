@@ -10,7 +10,7 @@ import {
 } from '../../api/link/replica.ts';
 import { carryInstance, carryVolume } from '../../reconcilers/transfer/carry-over.ts';
 import { isAtRest, isInstance, describeDisk, type Disk } from '../../reconcilers/transfer/evaluate-plan.ts';
-import { namePassSnapshot } from './fetch-disks.ts';
+import { namePassSnapshot, readPassCapture } from './capture-originals.ts';
 import {
   listPairs,
   requireCopy,
@@ -46,7 +46,8 @@ export const apply: Phase = async (passage) => {
   }
   const [first] = pending;
   if (first !== undefined) return waitFor(`${describeDisk(first)} to take its new disk`, target, first);
-  if (spec.mode !== 'Move') status.copiedAt = status.passAt;
+  if (spec.mode !== 'Move')
+    Object.assign(status, { copiedAt: status.passAt, capture: await readPassCapture(passage) });
   return 'Snapshots';
 };
 

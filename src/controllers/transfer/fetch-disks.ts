@@ -1,17 +1,15 @@
+import { buildCapture } from '../../api/capture/build-capture.ts';
 import { carryMarks } from '../../api/carry-marks.ts';
 import { findCondition, isTrue } from '../../api/conditions.ts';
-import { formatTimestamp } from '../../api/formats/timestamp.ts';
 import { snapshots } from '../../api/generated/resources.ts';
 import type { Snapshot, SnapshotOf } from '../../api/generated/snapshot.ts';
-import { transferLabel } from '../../api/link/replica.ts';
 import {
   createCopyNames,
-  digestOf,
   listHistory,
-  nameOwnSnapshot,
   overwrittenLabel,
   renameSnapshot,
 } from '../../reconcilers/transfer/name-snapshots.ts';
+import { captureOriginals, describePass, findPassSnapshot } from './capture-originals.ts';
 import {
   chooseWait,
   listPairs,
@@ -28,31 +26,23 @@ import { requireSameStandby } from './prepare.ts';
 import type { Side } from './side.ts';
 import { requireNotStalled } from './within-cluster.ts';
 
-// The expiry of a transfer's snapshots, in case the other cluster never returns to remove them.
-const keptMs = 14 * 24 * 3_600_000;
-
-export function namePassSnapshot({ run, status, stored }: Passage, of: SnapshotOf): string {
-  // The final snapshot's name is unguessable. A user who may take snapshots could otherwise create it first, and make a move
-  // deliver an outdated disk.
-  const own = status.final === true ? `${digestOf(stored.metadata.uid, run)}-final` : run;
-  return nameOwnSnapshot(of, `transfer-${own}`);
-}
-
 /** Takes a snapshot of each original, and fetches it into a snapshot of its copy. The copy itself is not changed yet. */
 export const fetchDisks: Phase = async (passage) => {
-  const taken: (readonly [Pair, Snapshot])[] = [];
-  // All snapshots are requested before any is awaited, so that they are taken at nearly the same time.
-  for (const pair of listPairs(passage))
-    taken.push([pair, await ensureSnapshot(passage, passage.source, pair.original)]);
+  const taken = await captureOriginals(passage);
+  if ('waitsFor' in taken) return taken;
+  // Nothing is fetched before all disks are taken, because the capture may have to be repeated.
+  const isTaken = [...taken.values()].every(({ status }) => status?.takenAt !== undefined);
   const waits: (Waiting | undefined)[] = [];
-  for (const [pair, original] of taken) waits.push(await fetchDisk(passage, pair, original));
+  for (const [pair, original] of taken)
+    if (isTaken || original.status?.takenAt === undefined)
+      waits.push(await fetchDisk(passage, pair, original));
   return chooseWait(waits) ?? 'Applying';
 };
 
 async function fetchDisk(passage: Passage, pair: Pair, original: Snapshot): Promise<Waiting | undefined> {
   const { source, target } = passage;
   const isTaken = original.status?.takenAt !== undefined;
-  const fetched = isTaken ? await ensureSnapshot(passage, target, pair.copy, original) : undefined;
+  const fetched = isTaken ? await ensureFetched(passage, pair.copy, original) : undefined;
   if (fetched?.status?.takenAt !== undefined) return undefined;
   const wait =
     fetched === undefined
@@ -76,32 +66,13 @@ async function requireStillWanted(
     throw new TransferRefused(`snapshot ${metadata.name} is lost ${passage.source.where}`);
 }
 
-async function ensureSnapshot(
-  passage: Passage,
-  side: Side,
-  { kind, name: of }: SnapshotOf,
-  original?: Snapshot,
-): Promise<Snapshot> {
-  const name = namePassSnapshot(passage, { kind, name: of });
-  const found = await side.get(snapshots, name);
-  if (found !== undefined) {
-    // Checks the label, because a user can create a snapshot with this name but cannot set the label.
-    const isOwn =
-      found.metadata.labels?.[transferLabel] === passage.run &&
-      found.spec.of.kind === kind &&
-      found.spec.of.name === of &&
-      found.spec.from?.uid === original?.metadata.uid;
-    if (isOwn && found.metadata.deletionTimestamp === undefined) return found;
-    throw new TransferRefused(`snapshot ${name} was deleted or replaced ${side.where}`);
-  }
-  return side.create(snapshots, {
-    metadata: { name, labels: { [transferLabel]: passage.run } },
-    spec: {
-      of: { kind, name: of },
-      expiresAt: formatTimestamp(passage.nowMs + keptMs),
-      from: original && pointAt(passage, original),
-    },
-  });
+async function ensureFetched(passage: Passage, of: SnapshotOf, original: Snapshot): Promise<Snapshot> {
+  const { target } = passage;
+  const spec = { from: pointAt(passage, original), capture: original.status?.capture };
+  return (
+    (await findPassSnapshot(passage, target, of, original)) ??
+    target.create(snapshots, buildCapture({ ...describePass(passage), spec }, of))
+  );
 }
 
 /** Returns the `spec.from` for a snapshot's copy. On a push, the target cluster fills in its own name for this cluster. */
@@ -164,7 +135,14 @@ async function fetchOne(
     (await target.get(snapshots, name)) ??
     (await target.create(snapshots, {
       metadata: { name, ...carryMarks(original.metadata) },
-      spec: { of, description, expiresAt, settings, from: pointAt(passage, original) },
+      spec: {
+        of,
+        description,
+        expiresAt,
+        settings,
+        capture: original.status.capture,
+        from: pointAt(passage, original),
+      },
     }));
   return evaluateFetched(passage, original, found);
 }

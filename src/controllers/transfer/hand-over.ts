@@ -11,7 +11,7 @@ import {
   describeDisk,
   type Disk,
 } from '../../reconcilers/transfer/evaluate-plan.ts';
-import { namePassSnapshot } from './fetch-disks.ts';
+import { namePassSnapshot } from './capture-originals.ts';
 import {
   listPairs,
   requireOriginal,

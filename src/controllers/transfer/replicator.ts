@@ -1,4 +1,5 @@
 import { isApiError } from '../../api/api-error.ts';
+import { combineCaptures } from '../../api/capture/consistency.ts';
 import { findCondition, type ConditionText } from '../../api/conditions.ts';
 import { findDueMs, parseSchedule } from '../../api/formats/schedule.ts';
 import { formatTimestamp } from '../../api/formats/timestamp.ts';
@@ -97,6 +98,8 @@ async function reconcile(
         message: 'its namespace is not the leader, so it does not run on schedule',
       };
   Object.assign(status, { lastRunStatus, copiedAt: isLeader ? findOldestCopy(outgoing) : undefined });
+  status.capture =
+    status.copiedAt === undefined ? undefined : combineCaptures(outgoing.map((one) => one.status?.capture));
   reportCondition(stored.metadata, status, readyCondition, ready, clock.now());
   reportCondition(stored.metadata, status, 'Fresh', fresh, clock.now());
   await commitDraft(clusterApi, { resource, stored, draft }, signal);

@@ -15,8 +15,8 @@ interface Sources {
   readonly references: References;
 }
 
-/** Returns the volumes that are copied when the instance moves: those on its member that no other instance uses. */
-export function listCarriedVolumes(
+/** Returns the instance's volumes that exist only on its member. */
+export function listLocalVolumes(
   instance: Instance,
   { informers, references }: Sources,
 ): readonly StorageVolume[] {
@@ -25,14 +25,19 @@ export function listCarriedVolumes(
     .toSorted()
     .flatMap((key) => informers.storageVolumes.get(key) ?? [])
     .filter(({ status }) => status?.path !== undefined && status.member === instance.status?.member)
-    .filter(({ spec }) => findSharedPool(informers, spec.pool) === undefined)
-    .filter((volume) => {
-      const count = references.countUsers(storageVolumes, keyOf(volume));
-      if (count !== 2) return count === 1;
-      return references
-        .instancesOf(storageVolumes, volume.metadata)
-        .some((one) => isOtherName(instance, one));
-    });
+    .filter(({ spec }) => findSharedPool(informers, spec.pool) === undefined);
+}
+
+/** Returns the volumes that are copied when the instance moves: those on its member that no other instance uses. */
+export function listCarriedVolumes(
+  instance: Instance,
+  { informers, references }: Sources,
+): readonly StorageVolume[] {
+  return listLocalVolumes(instance, { informers, references }).filter((volume) => {
+    const count = references.countUsers(storageVolumes, keyOf(volume));
+    if (count !== 2) return count === 1;
+    return references.instancesOf(storageVolumes, volume.metadata).some((one) => isOtherName(instance, one));
+  });
 }
 
 /** Returns the space that these instances' volumes would reserve on their planned targets. */

@@ -13,9 +13,10 @@ import type { HostAgentDeps } from '../host-agent-deps.ts';
 import type { AgentInformers } from '../informers.ts';
 import { hostNameOf } from '../instance/names.ts';
 import { announceShutdown } from '../lease/lease-agent.ts';
+import { awaitHeirs } from './await-heirs.ts';
 import { closeSharedPools, stopCeph, stopHostInstances } from './shut-down-host.ts';
 
-type Watched = Pick<AgentInformers, 'clusters' | 'instances' | 'members'>;
+type Watched = Pick<AgentInformers, 'clusters' | 'instances' | 'members' | 'namespaces'>;
 type Progress = Omit<MemberStatusShutdown, 'request'>;
 
 const recheckMs = 200;
@@ -77,6 +78,7 @@ async function reportRestart(
 async function followShutdown(deps: HostAgentDeps, informers: Watched, signal: AbortSignal): Promise<void> {
   let progress = await closePools(deps);
   deps.onStatusVerified?.();
+  const armedLinks = await awaitHeirs(deps, informers.namespaces.list(), signal);
   do {
     const { request, state } = findHostStep(informers) ?? {};
     if (request === undefined) return;
@@ -86,7 +88,7 @@ async function followShutdown(deps: HostAgentDeps, informers: Watched, signal: A
       await reportStopped(deps, informers.instances.list(), signal);
     const reported = informers.members.get(deps.memberName)?.status?.shutdown;
     if (reported?.request !== request || reported.state !== progress.state)
-      await report(deps, { shutdown: { request, ...progress } }, signal);
+      await report(deps, { shutdown: { request, ...progress, armedLinks } }, signal);
   } while (await pause(deps.clock, recheckMs, signal));
 }
 

@@ -23,6 +23,13 @@ export interface PendingCommand {
   readonly timeoutSeconds: number;
 }
 
+export interface BeforeResult {
+  /** The "before" command has run and succeeded. */
+  readonly hasRun?: true;
+  /** Why the instance must not be captured. */
+  readonly failure?: string;
+}
+
 interface BackupCommandsDeps extends Pick<AgentTools, 'clock' | 'events'> {
   readonly instances: Pick<InstanceDriver, 'observe' | 'open'>;
   readonly placed: Pick<Informer<Instance>, 'get'>;
@@ -55,8 +62,8 @@ export class BackupCommands {
     return (before ?? after) !== undefined;
   }
 
-  /** Returns why the instance must not be captured, or undefined. `runAfter` has to follow in any case. */
-  runBefore(name: string, instance: Instance, signal: AbortSignal): Promise<string | undefined> {
+  /** `runAfter` has to follow in any case. */
+  runBefore(name: string, instance: Instance, signal: AbortSignal): Promise<BeforeResult> {
     const { events, instances, pending } = this.#deps;
     const settings = this.#readSettings(instance);
     const { before, after, continueOnError, timeoutSeconds = defaultTimeoutSeconds } = settings;
@@ -64,18 +71,18 @@ export class BackupCommands {
     return this.#turns.take(name, signal, async () => {
       await this.#runPending(name, signal);
       const observed = await instances.observe(name, signal);
-      if (observed?.state !== 'Running' || observed.isFrozen) return undefined;
+      if (observed?.state !== 'Running' || observed.isFrozen) return {};
       if (after !== undefined)
         await pending.put(name, { key: keyOf(instance), uid: uidOf(instance), words: after, timeoutSeconds });
-      if (before === undefined) return undefined;
+      if (before === undefined) return {};
       const failure = await this.#run(name, { words: before, timeoutSeconds }, signal).catch(
         (error: unknown) => `could not be run: ${describeError(error)}`,
       );
       signal.throwIfAborted();
-      if (failure === undefined) return undefined;
+      if (failure === undefined) return { hasRun: true };
       const message = `backup.before of instance ${instance.metadata.name} ${failure}`;
       events.record(instance, 'Warning', 'BackupCommandFailed', message);
-      return continueOnError === true ? undefined : message;
+      return continueOnError === true ? {} : { failure: message };
     });
   }
 

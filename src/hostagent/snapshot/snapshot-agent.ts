@@ -1,3 +1,5 @@
+import { type Capture, isTorn, tornMessage } from '../../api/capture/consistency.ts';
+import { readGroup } from '../../api/capture/with-volumes.ts';
 import { restoredFromAnnotation } from '../../api/cluster/backup.ts';
 import { totalmem } from 'node:os';
 import { findCondition, type ConditionText } from '../../api/conditions.ts';
@@ -18,7 +20,6 @@ import type { Informer } from '../../runtime/informer.ts';
 import type { WorkResult } from '../../runtime/work-queue.ts';
 import { commitDraft, say, type AgentTools, type Reconcile } from '../agent-tools.ts';
 import type { ImageStore } from '../image/image-store.ts';
-import type { InstanceDriver } from '../instance/driver.ts';
 import type { InstanceDisks } from '../instance/disk/instance-disks.ts';
 import type { InstanceRecords } from '../instance/instance-records.ts';
 import type { RecordStore } from '../record-store.ts';
@@ -29,7 +30,7 @@ import type { Trash } from '../trash/trash.ts';
 import { contentSizeOf } from '../volume/size-volume.ts';
 import type { HeldVolumeDeps } from '../volume/is-volume-held.ts';
 import type { VolumeRecord } from '../volume/volume-record.ts';
-import { copyAtRest } from './copy-at-rest.ts';
+import { refuseStateful } from './copy-with-memory.ts';
 import { findForeignOrigin, type ForeignDeps } from './find-foreign-origin.ts';
 import { locateSnapshot } from './locate-snapshot.ts';
 import type { SnapshotGroups } from './snapshot-groups.ts';
@@ -44,11 +45,10 @@ export interface SnapshotAgentDeps extends AgentTools, HeldVolumeDeps, ForeignDe
   readonly store: Pick<ImageStore, 'find'>;
   readonly disks: Pick<
     InstanceDisks,
-    'changeSnapshot' | 'find' | 'gate' | 'giveUp' | 'hasSnapshot' | 'isAtWork' | 'isBusy'
+    'changeSnapshot' | 'find' | 'giveUp' | 'hasSnapshot' | 'isAtWork' | 'isBusy'
   >;
   readonly records: Pick<InstanceRecords, 'get'>;
   readonly volumeRecords: Pick<RecordStore<VolumeRecord>, 'get'>;
-  readonly instances: Pick<InstanceDriver, 'list' | 'memory' | 'observe' | 'whileStill'>;
   readonly groups: SnapshotGroups;
   readonly trash: Pick<Trash, 'awaits'>;
   /** Requeues a snapshot. */
@@ -108,7 +108,9 @@ async function keep(
     return { recheckMs: progressRecheckMs };
   }
   if (!isBeingTaken(deps, stored, place) && (await deps.disks.hasSnapshot(pool, place, signal))) {
-    await report(deps, stored, { status: 'True', reason: 'Taken', message: '' }, signal);
+    // The worker of another snapshot may have started the group meanwhile.
+    if (isBeingTaken(deps, stored, place)) return { recheckMs: progressRecheckMs };
+    await reportTaken(deps, stored, signal);
     return { recheckMs: resyncMs };
   }
   if (await isLeaving(deps, stored, place)) return { recheckMs: progressRecheckMs };
@@ -118,7 +120,7 @@ async function keep(
     await report(deps, stored, { status: 'False', reason: 'Gone', message, isStalled: true }, signal);
     return { recheckMs: resyncMs };
   }
-  if (stored.spec.group !== undefined) {
+  if (stored.spec.group !== undefined || stored.spec.withVolumes === true) {
     const ready = await deps.groups.advance(stored, signal);
     await report(deps, stored, ready, signal);
     return { recheckMs: ready.isStalled === true ? resyncMs : progressRecheckMs };
@@ -131,17 +133,14 @@ async function keep(
     return { recheckMs: progressRecheckMs };
   }
   const disk = image === undefined ? await nameDisk(deps, stored, pool, place.volume, signal) : undefined;
-  const around = (copy: () => Promise<void>, until: AbortSignal): Promise<void> =>
-    copyAtRest(deps, { stored, disk, doing }, copy, until);
-  const step = { action: 'createSnapshot', ...place, from: image } as const;
+  if (stored.spec.stateful === true && image?.kind === 'image') throw refuseStateful();
   // Checked again with no `await` before the job, because a handover waits only for jobs that have begun.
   if (isHeld(deps, stored)) return { recheckMs: progressRecheckMs };
-  const message = deps.disks.changeSnapshot(pool, step, {
-    doing,
-    wake,
-    around,
-    isForeign: image?.kind === 'foreign',
-  });
+  const step = { action: 'createSnapshot', ...place, from: image } as const;
+  const message =
+    disk === undefined
+      ? deps.disks.changeSnapshot(pool, step, { doing, wake, isForeign: image?.kind === 'foreign' })
+      : deps.groups.takeAlone({ stored, place, pool, disk }, wake);
   // Progress is not reported yet, because most pools take a snapshot faster than the status write would finish.
   if (isNew(stored, deps.clock.now()) && message === doing) return { recheckMs: firstProgressMs };
   // A retry does not hide the last error until it makes progress.
@@ -225,11 +224,11 @@ async function remove(
   signal: AbortSignal,
 ): Promise<WorkResult | undefined> {
   const { finalizers = [], name } = stored.metadata;
-  if (stored.spec.group !== undefined) deps.groups.forget(stored);
+  deps.groups.forget(stored);
   if (!finalizers.includes(snapshotFinalizer)) return undefined;
   // A snapshot that is still being taken would appear in the pool after its object is gone.
   if (deps.disks.isBusy(place.volume) && deps.disks.isAtWork(place.volume, describeTaking(stored))) {
-    if ((stored.spec.from ?? stored.spec.group) === undefined) return { recheckMs: progressRecheckMs };
+    if ((stored.spec.from ?? readGroup(stored)) === undefined) return { recheckMs: progressRecheckMs };
     await deps.disks.giveUp(place.volume);
   }
   if (await isLeaving(deps, stored, place)) return { recheckMs: progressRecheckMs };
@@ -252,11 +251,22 @@ async function remove(
   return undefined;
 }
 
+async function reportTaken(deps: SnapshotAgentDeps, stored: Snapshot, signal: AbortSignal): Promise<void> {
+  const { spec, status } = stored;
+  const isOwn = (spec.from ?? spec.image ?? spec.renamedFrom) === undefined;
+  const isReported = status?.takenAt !== undefined;
+  const found = isReported ? status.capture : isOwn ? deps.groups.conclude(stored) : spec.capture;
+  if (found !== undefined && 'reason' in found) return report(deps, stored, found, signal);
+  const ready = { status: 'True', reason: 'Taken', message: isTorn(found) ? tornMessage : '' } as const;
+  await report(deps, stored, ready, signal, found);
+}
+
 async function report(
   deps: SnapshotAgentDeps,
   stored: Snapshot,
   ready: ConditionText,
   signal: AbortSignal,
+  capture?: Capture,
 ): Promise<void> {
   const { clock, events } = deps;
   const draft = structuredClone(stored);
@@ -265,6 +275,7 @@ async function report(
     const { from, renamedFrom } = stored.spec;
     status.takenAt = (renamedFrom ?? from)?.takenAt ?? formatTimestamp(readTakenMs(stored, clock.now()));
     status.sequence = renamedFrom?.sequence ?? Math.floor(clock.now());
+    if (capture !== undefined) status.capture = { ...status.capture, ...capture };
   }
   say(draft, status, readyCondition, ready, clock.now());
   await commitDraft(deps, resource, stored, draft, signal);

@@ -1,20 +1,35 @@
 import { isDeepStrictEqual } from 'node:util';
+import { runsHooks } from '../../api/capture/build-capture.ts';
+import { type Capture, combineCaptures, tornMessage } from '../../api/capture/consistency.ts';
+import {
+  isWritable,
+  listWritableVolumes,
+  readGroup,
+  volumesRequestedCondition,
+} from '../../api/capture/with-volumes.ts';
 import { findCondition, type ConditionText } from '../../api/conditions.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import type { Snapshot } from '../../api/generated/snapshot.ts';
+import { expandPresent } from '../../api/instance/expand-instance.ts';
 import { readyCondition } from '../../api/report-condition.ts';
 import { keyBeside, keyOf } from '../../api/resource.ts';
 import { waitingForGroupReason } from '../../api/storage/snapshot-source.ts';
 import { describeError } from '../../base/describe-error.ts';
 import type { Informer } from '../../runtime/informer.ts';
-import { uidOf } from '../agent-tools.ts';
+import { uidOf, type AgentTools } from '../agent-tools.ts';
 import type { InstanceDisks } from '../instance/disk/instance-disks.ts';
+import type { InstanceDriver } from '../instance/driver.ts';
+import { type Writers, noWriters } from '../storage/driver.ts';
+import { copyWithMemory } from './copy-with-memory.ts';
+import { type GroupPart, findOwner } from './freeze-writers.ts';
 import { locateSnapshot } from './locate-snapshot.ts';
 import { describeTaking, findPool, isHeld, isLeaving, nameDisk, type SourceDiskDeps } from './source-disk.ts';
-import { takeTogether, type GroupPart, type TakeTogetherDeps } from './take-together.ts';
+import { takeTogether, type TakeTogetherDeps, type GroupResult } from './take-together.ts';
 
 type SnapshotGroupsDeps = SourceDiskDeps &
+  Pick<AgentTools, 'events'> &
   TakeTogetherDeps & {
+    readonly instances: Pick<InstanceDriver, 'memory'>;
     readonly snapshots: Pick<Informer<Snapshot>, 'get'>;
     readonly disks: Pick<InstanceDisks, 'hasSnapshot' | 'isBusy' | 'takeSnapshots'>;
     /** Requeues a snapshot. */
@@ -29,11 +44,15 @@ const failed = (message: string): ConditionText => ({
 });
 const taking = (message: string): ConditionText => ({ status: 'False', reason: 'Taking', message });
 
-/** Takes the Snapshots of a `spec.group` in one job, which starts when all of them can be taken on this member. */
+type TakeOne = Parameters<Parameters<InstanceDisks['takeSnapshots']>[2]>[0];
+
+/** Takes the Snapshots of a group in one job, which starts when all of them can be taken on this member. */
 export class SnapshotGroups {
   readonly #deps: SnapshotGroupsDeps;
   /** Keyed by UID, from the start of the job until the object is deleted. The value is the snapshot's failure, if any. */
   readonly #attempts = new Map<string, string | undefined>();
+  /** What was observed about each snapshot that this process has taken, by UID. */
+  readonly #captures = new Map<string, Capture>();
 
   constructor(deps: SnapshotGroupsDeps) {
     this.#deps = deps;
@@ -43,10 +62,19 @@ export class SnapshotGroups {
   async advance(stored: Snapshot, signal: AbortSignal): Promise<ConditionText> {
     const ready = findCondition(stored.status, readyCondition);
     if (ready?.reason === 'Failed') return failed(ready.message);
+    const refusal = findCondition(stored.status, volumesRequestedCondition);
+    if (refusal !== undefined) return failed(refusal.message);
+    const group = readGroup(stored);
+    if (group === undefined)
+      return {
+        status: 'False',
+        reason: waitingForGroupReason,
+        message: 'waiting for the list of its volumes',
+      };
     const parts: GroupPart[] = [];
-    if (stored.spec.group?.includes(stored.metadata.name) !== true)
+    if (!group.includes(stored.metadata.name))
       return failed('spec.group does not include the name of this snapshot');
-    for (const name of this.#attempts.has(uidOf(stored)) ? [] : stored.spec.group) {
+    for (const name of this.#attempts.has(uidOf(stored)) ? [] : group) {
       const part = await this.#prepare(stored, name, signal);
       if ('reason' in part) return this.#describeAttempt(stored) ?? part;
       parts.push(part);
@@ -55,7 +83,23 @@ export class SnapshotGroups {
     return this.#describeAttempt(stored) ?? this.#start(stored, parts);
   }
 
+  /** Takes a snapshot as a group of one, and returns the progress. A failure is thrown, and the next call retries. */
+  takeAlone(part: GroupPart, wake: () => void): string {
+    const request = { doing: describeTaking(part.stored), wake };
+    return this.#deps.disks.takeSnapshots([part.place.volume], request, async (takeOne, signal) => {
+      for (const error of (await this.#take([part], takeOne, signal)).values()) throw error;
+    });
+  }
+
+  /** For a snapshot that is in its pool but not reported yet. One with volumes counts only if all of them were taken. */
+  conclude(stored: Snapshot): Capture | ConditionText {
+    const capture = this.#captures.get(uidOf(stored));
+    if (stored.spec.withVolumes !== true) return capture ?? { consistency: 'Unknown' };
+    return capture ?? failed(this.#attempts.get(uidOf(stored)) ?? 'its group was interrupted');
+  }
+
   forget(stored: Snapshot): void {
+    this.#captures.delete(uidOf(stored));
     this.#attempts.delete(uidOf(stored));
   }
 
@@ -74,8 +118,9 @@ export class SnapshotGroups {
     const place = stored && locateSnapshot(stored);
     if (stored === undefined || place === undefined || stored.metadata.deletionTimestamp !== undefined)
       return waiting;
-    const { group, of } = stored.spec;
-    if (!isDeepStrictEqual(group, own.spec.group)) return failed(`snapshot ${name} has another spec.group`);
+    const { of } = stored.spec;
+    if (!isDeepStrictEqual(readGroup(stored), readGroup(own)))
+      return failed(`snapshot ${name} has another spec.group`);
     const pool = await findPool(deps, stored, place);
     if (pool === undefined || (await isLeaving(deps, stored, place))) return waiting;
     const hasFailed = findCondition(stored.status, readyCondition)?.reason === 'Failed';
@@ -87,7 +132,8 @@ export class SnapshotGroups {
     if (disk === undefined) return waiting;
     const instance = of.kind === 'Instance' ? deps.placed.get(keyBeside(stored, of.name)) : undefined;
     if (await this.#awaitsThaw(stored, instance, disk, signal)) return taking(describeTaking(stored));
-    const withCommands = instance !== undefined && deps.commands.hasAny(instance) ? instance : undefined;
+    const withCommands =
+      instance !== undefined && runsHooks(stored) && deps.commands.hasAny(instance) ? instance : undefined;
     return { stored, place, pool, disk, withCommands };
   }
 
@@ -127,16 +173,58 @@ export class SnapshotGroups {
     for (const { stored } of parts) this.#attempts.set(uidOf(stored), undefined);
     const isForeign = parts.some(({ withCommands }) => withCommands !== undefined);
     deps.disks.takeSnapshots(volumes, { doing, wake, isForeign }, async (takeOne, signal) => {
-      const take = async (part: GroupPart): Promise<void> => {
-        await takeOne(part.pool, part.place);
-        open.delete(part);
-      };
-      await takeTogether(deps, parts, { take, fail }, signal).catch((error: unknown) => {
-        for (const part of open) fail(part, describeError(error));
-      });
+      for (const [part, error] of await this.#take(parts, takeOne, signal)) fail(part, describeError(error));
+      open.clear();
     });
     // The group's other snapshots must report that they are being taken.
     for (const { stored } of parts) if (stored !== own) deps.wake(keyOf(stored));
     return taking(doing);
+  }
+
+  /** Returns the errors of the snapshots that failed. */
+  async #take(
+    parts: readonly GroupPart[],
+    takeOne: TakeOne,
+    signal: AbortSignal,
+  ): Promise<GroupResult['failures']> {
+    const deps = this.#deps;
+    const take = ({ pool, place }: GroupPart, writers: Writers): Promise<void> =>
+      takeOne(pool, place, writers);
+    const stateful = parts.find(({ stored }) => stored.spec.stateful === true);
+    if (stateful !== undefined) await copyWithMemory(deps, stateful, () => take(stateful, noWriters), signal);
+    const { consistency, failures }: GroupResult = stateful
+      ? { consistency: 'Instant', failures: new Map() }
+      : await takeTogether(deps, parts, take, signal);
+    const whole = parts.find(({ stored }) => stored.spec.withVolumes === true);
+    const all = new Map(failures);
+    if (whole !== undefined && failures.size > 0) all.set(whole, [...failures.values()][0]);
+    const taken = parts.filter((part) => !all.has(part)).map(({ stored }) => stored);
+    for (const stored of taken) {
+      this.#captures.set(
+        uidOf(stored),
+        combineCaptures([{ consistency, missingVolumes: this.#listMissing(stored, taken) }]),
+      );
+      if (consistency !== 'Torn') continue;
+      // The Event is also recorded on the source, because most snapshots are temporary.
+      for (const about of new Set([stored, findOwner(deps, stored) ?? stored]))
+        deps.events.record(
+          about,
+          'Warning',
+          'NotOneMoment',
+          `snapshot ${stored.metadata.name}: ${tornMessage}`,
+        );
+    }
+    return all;
+  }
+
+  #listMissing(snapshot: Snapshot, taken: readonly Snapshot[]): string[] {
+    const { placed, profiles, volumes } = this.#deps;
+    const { of } = snapshot.spec;
+    const instance = of.kind === 'Instance' ? placed.get(keyBeside(snapshot, of.name)) : undefined;
+    if (instance === undefined) return [];
+    const { devices } = expandPresent(instance, (name) => profiles.get(keyBeside(instance, name)));
+    return listWritableVolumes(devices)
+      .filter((name) => isWritable(volumes.get(keyBeside(instance, name))))
+      .filter((name) => !taken.some(({ spec }) => spec.of.kind === 'StorageVolume' && spec.of.name === name));
   }
 }

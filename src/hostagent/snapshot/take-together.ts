@@ -1,119 +1,113 @@
-import type { Instance } from '../../api/generated/instance.ts';
-import type { Snapshot } from '../../api/generated/snapshot.ts';
-import { keyBeside } from '../../api/resource.ts';
+import type { Consistency } from '../../api/capture/consistency.ts';
 import { describeError } from '../../base/describe-error.ts';
 import { FairQueue } from '../../base/fair-queue.ts';
-import { orAborted } from '../../base/or-aborted.ts';
-import type { AgentTools } from '../agent-tools.ts';
-import { findStillLimitMs } from '../instance/backend/still-limit.ts';
-import type { InstanceDisks } from '../instance/disk/instance-disks.ts';
-import type { InstanceDriver } from '../instance/driver.ts';
-import type { SnapshotRef } from '../storage/driver.ts';
-import type { HeldVolumeDeps } from '../volume/is-volume-held.ts';
-import { listVolumeUsers } from '../volume/volume-users.ts';
-import type { BackupCommands } from './backup-commands.ts';
-import { describeTaking } from './source-disk.ts';
+import type { Writers } from '../storage/driver.ts';
+import { BackupCommands, type BeforeResult } from './backup-commands.ts';
+import { type FreezeDeps, type GroupPart, freezeWriters, hasFileWriters } from './freeze-writers.ts';
 
-export interface TakeTogetherDeps extends Pick<AgentTools, 'clock' | 'events'>, HeldVolumeDeps {
-  readonly disks: Pick<InstanceDisks, 'gate'>;
-  readonly instances: Pick<InstanceDriver, 'list' | 'observe' | 'whileStill'>;
+export interface TakeTogetherDeps extends FreezeDeps {
   readonly commands: Pick<BackupCommands, 'hasAny' | 'runAfter' | 'runBefore'>;
 }
 
-/** One snapshot of a group. */
-export interface GroupPart {
-  readonly stored: Snapshot;
-  readonly place: SnapshotRef;
-  readonly pool: string;
-  /** The name by which `StartGate` blocks starts on the disk. For a root disk, that is the instance's name on this host. */
-  readonly disk: string;
-  /** Set for the root disk of an instance that has backup commands. */
-  readonly withCommands: Instance | undefined;
+export interface GroupResult {
+  readonly consistency: Consistency;
+  readonly failures: ReadonlyMap<GroupPart, unknown>;
 }
 
-interface Work {
-  readonly take: (part: GroupPart) => Promise<void>;
-  readonly fail: (part: GroupPart, message: string) => void;
-}
+/** The disks whose drivers are ready for the freeze, each with the arguments of its `Writers.pause`. */
+type Prepared = Map<GroupPart, Parameters<Writers['pause']>>;
 
 const copiesAtOnce = 4;
 
-/** Runs the "before" commands, takes the snapshots while all their writers are frozen, and runs the "after" commands. */
+/**
+ * Takes snapshots at one instant. Each driver first does what it can while the instances run. Then follow the "before"
+ * commands, the freeze, the "after" commands, and the rest of the drivers' work.
+ */
 export async function takeTogether(
   deps: TakeTogetherDeps,
   parts: readonly GroupPart[],
-  work: Work,
+  take: (part: GroupPart, writers: Writers) => Promise<void>,
   signal: AbortSignal,
-): Promise<void> {
+): Promise<GroupResult> {
+  const prepared: Prepared = new Map();
+  const failures = new Map<GroupPart, unknown>();
+  const thawed = Promise.withResolvers<undefined>();
+  const copies: Promise<unknown>[] = [];
+  const copy = async (part: GroupPart, onPrepared: () => void): Promise<void> =>
+    take(part, {
+      wantsPrecopy: await hasFileWriters(deps, part, signal),
+      async pause(...request) {
+        prepared.set(part, request);
+        onPrepared();
+        await thawed.promise;
+        if (failures.has(part)) throw failures.get(part);
+      },
+    });
+  await forEachFew(
+    parts,
+    (part) =>
+      new Promise((resolve) => {
+        copies.push(
+          copy(part, resolve)
+            .catch((error: unknown) => failures.set(part, error))
+            .finally(resolve),
+        );
+      }),
+  );
+  const consistency = await fixContents(deps, prepared, failures, signal).catch((error: unknown) => {
+    for (const part of prepared.keys()) failures.set(part, error);
+    return 'Unknown' as const;
+  });
+  thawed.resolve(undefined);
+  await Promise.all(copies);
+  // A driver that finds the snapshot in its pool does not pause the writers.
+  const isObserved = parts.every((part) => prepared.has(part) || failures.has(part));
+  return { consistency: isObserved ? consistency : 'Unknown', failures };
+}
+
+async function fixContents(
+  deps: TakeTogetherDeps,
+  prepared: Prepared,
+  failures: Map<GroupPart, unknown>,
+  signal: AbortSignal,
+): Promise<Consistency> {
   const { commands } = deps;
-  const failures = new Map<string, string>();
+  const parts = [...prepared.keys()];
+  const hooked = parts.flatMap(({ disk, withCommands }) =>
+    withCommands ? [{ disk, instance: withCommands }] : [],
+  );
+  const results = new Map<string, BeforeResult>();
+  const fixAll = (users: ReadonlyMap<GroupPart, readonly string[]>): Promise<void> =>
+    forEachFew([...prepared], async ([part, [fix]]) => {
+      // If an instance's "before" command has failed, its volumes may be inconsistent too, so their snapshots also fail.
+      const [failure] = users.get(part)?.flatMap((user) => results.get(user)?.failure ?? []) ?? [];
+      if (failure === undefined) await fix().catch((error: unknown) => failures.set(part, error));
+      else failures.set(part, new Error(failure));
+    });
   try {
     await Promise.all(
-      parts.map(async ({ disk, withCommands }) => {
-        const failure =
-          withCommands && (await commands.runBefore(disk, withCommands, signal).catch(describeError));
-        if (failure !== undefined) failures.set(disk, failure);
+      hooked.map(async ({ disk, instance }) => {
+        const running = commands.runBefore(disk, instance, signal);
+        results.set(disk, await running.catch((error: unknown) => ({ failure: describeError(error) })));
       }),
     );
     signal.throwIfAborted();
-    await takeAtRest(deps, parts, { ...work, failures }, signal);
+    const isInTime = await freezeWriters(deps, parts, fixAll, signal);
+    const isAtomic = prepared.size === 1 && [...prepared.values()].every(([, how]) => how.isAtomic);
+    if (!isInTime && !isAtomic) return 'Torn';
+    const roots = parts.filter(({ stored }) => stored.spec.of.kind === 'Instance');
+    return roots.length > 0 && roots.every(({ disk }) => results.get(disk)?.hasRun) ? 'Hooks' : 'Instant';
   } finally {
-    await Promise.all(
-      parts
-        .filter((part) => part.withCommands !== undefined)
-        .map(({ disk }) => commands.runAfter(disk, signal)),
-    );
+    await Promise.all(hooked.map(({ disk }) => commands.runAfter(disk, signal)));
   }
 }
 
-async function takeAtRest(
-  { clock, disks, events, instances, placed, volumes }: TakeTogetherDeps,
-  parts: readonly GroupPart[],
-  { take, fail, failures }: Work & { readonly failures: ReadonlyMap<string, string> },
-  signal: AbortSignal,
-): Promise<void> {
-  using stack = new DisposableStack();
-  const closed = parts.map((part) => ({
-    part,
-    closure: stack.use(disks.gate.close(part.disk, describeTaking(part.stored))),
-  }));
-  await orAborted(Promise.all(closed.map(({ closure }) => closure.settled)), signal);
-  const copies = [];
-  for (const { part, closure } of closed) {
-    const { of } = part.stored.spec;
-    const source = (of.kind === 'Instance' ? placed : volumes).get(keyBeside(part.stored, of.name));
-    const users = of.kind === 'Instance' ? [part.disk] : await listVolumeUsers(instances, part.disk, signal);
-    // If an instance's "before" command has failed, its volumes may be inconsistent too, so their snapshots also fail.
-    const [failure] = users.flatMap((user) => failures.get(user) ?? []);
-    if (failure === undefined)
-      copies.push({ part, closure, source, users, stillMs: findStillLimitMs(source) });
-    else fail(part, failure);
-  }
-  // A writer may stay frozen for the sum of its disks' limits, as if they were copied separately.
-  const limitsMs = new Map<string, number>();
-  for (const { users, stillMs } of copies)
-    for (const user of users) limitsMs.set(user, (limitsMs.get(user) ?? 0) + stillMs);
-  for (const { closure, stillMs, users } of copies) {
-    const closedMs = Math.max(stillMs, ...users.map((user) => limitsMs.get(user) ?? 0));
-    stack.defer(clock.after(closedMs, () => closure.open()));
-  }
+async function forEachFew<T>(items: readonly T[], work: (item: T) => Promise<void>): Promise<void> {
   const queue = new FairQueue({ workers: copiesAtOnce });
-  const taking = copies.map(({ part }) => async () => {
-    using _worker = await queue.take('', new AbortController().signal);
-    await take(part).catch((error: unknown) => fail(part, describeError(error)));
-  });
-  const late = new Set<string>();
-  await [...limitsMs].reduce<() => Promise<void>>(
-    (inner, [user, maxMs]) =>
-      async () => {
-        if (!(await instances.whileStill(user, maxMs, inner))) late.add(user);
-      },
-    () => Promise.all(taking.map((copy) => copy())).then(() => undefined),
-  )();
-  for (const { part, closure, source, users } of copies) {
-    if (!closure.wasPassed() && !users.some((user) => late.has(user))) continue;
-    const message = `snapshot ${part.stored.metadata.name} took longer than its writers can be frozen, so it may contain part of later writes; use a pool with native snapshots`;
-    // The Event is recorded on the source, because a backup deletes its snapshots.
-    events.record(source ?? part.stored, 'Warning', 'NotOneMoment', message);
-  }
+  await Promise.all(
+    items.map(async (item) => {
+      using _worker = await queue.take('', new AbortController().signal);
+      await work(item);
+    }),
+  );
 }

@@ -1,10 +1,13 @@
+import { nameCapture } from '../../api/capture/build-capture.ts';
+import { type Capture, combineCaptures } from '../../api/capture/consistency.ts';
+import { evaluateCapture } from '../../api/capture/evaluate-capture.ts';
 import { findCondition } from '../../api/conditions.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import { snapshots } from '../../api/generated/resources.ts';
 import type { Snapshot } from '../../api/generated/snapshot.ts';
-import { listCopiedDisks, nameStandbySnapshot, type StandbyRound } from '../../api/healing/standby.ts';
+import { listCopiedDisks, type StandbyRound, nameRound } from '../../api/healing/standby.ts';
 import { standbyLabel } from '../../api/storage/snapshot-names.ts';
-import type { AgentTools } from '../agent-tools.ts';
+import { type AgentTools, uidOf } from '../agent-tools.ts';
 import { HostError } from '../exec/host-error.ts';
 import type { InstanceDisks } from '../instance/disk/instance-disks.ts';
 import type { InstanceRecords } from '../instance/instance-records.ts';
@@ -39,6 +42,7 @@ export async function fetchCopy(
   round: StandbyRound,
   signal: AbortSignal,
 ): Promise<void> {
+  const parts = new Map<StandbyRecord, Snapshot>();
   for (const copied of listCopiedDisks(stored, round)) {
     const disk = describeDisk(stored, copied);
     const own = await deps.instanceRecords.get(disk.volume);
@@ -49,16 +53,37 @@ export async function fetchCopy(
         'Unavailable',
         'it has an older disk of the instance; remove that with "muster stray discard"',
       );
-    await fetchDisk(deps, { stored, disk, round }, signal);
+    parts.set(disk, await requireSnapshot(deps, { stored, disk, round }, signal));
   }
+  const state = evaluateCapture([...parts.values()]);
+  if ('message' in state) throw new HostError('Unavailable', `the next copy has failed: ${state.message}`);
+  for (const [disk, snapshot] of parts) await fetchDisk(deps, { stored, disk, round }, snapshot, signal);
 }
 
-async function fetchDisk(deps: FetchDeps, order: Order, signal: AbortSignal): Promise<void> {
+/** Returns how the disks of a round were captured, once `fetchCopy` has succeeded. */
+export async function readCapture(
+  { records }: FetchDeps,
+  stored: Instance,
+  round: StandbyRound,
+): Promise<Capture> {
+  const reads = listCopiedDisks(stored, round).map((disk) =>
+    records.get(idOfRecord(describeDisk(stored, disk))),
+  );
+  return combineCaptures((await Promise.all(reads)).map((record) => record?.capture));
+}
+
+async function fetchDisk(
+  deps: FetchDeps,
+  order: Order,
+  snapshot: Snapshot,
+  signal: AbortSignal,
+): Promise<void> {
   const { disks, records } = deps;
   const { disk, round } = order;
   const record = await records.get(idOfRecord(disk));
-  if (record?.doneAt === round.at) return;
-  const snapshot = await requireSnapshot(deps, order, signal);
+  // If a round's Snapshots were deleted and taken again, a disk from the first ones is of another instant.
+  const snapshotUID = uidOf(snapshot);
+  if (record?.doneAt === round.at && record.snapshotUID === snapshotUID) return;
   if (record === undefined) await records.put(idOfRecord(disk), disk);
   using remote = deps.openRemoteSource(snapshot.status?.member ?? '', snapshots, snapshot);
   const { source } = remote;
@@ -71,7 +96,12 @@ async function fetchDisk(deps: FetchDeps, order: Order, signal: AbortSignal): Pr
     signal,
     () => undefined,
   );
-  await records.put(idOfRecord(disk), { ...disk, doneAt: round.at });
+  await records.put(idOfRecord(disk), {
+    ...disk,
+    doneAt: round.at,
+    snapshotUID,
+    capture: snapshot.status?.capture,
+  });
   if (round.serial > 2) await endTransfer(source, tagOf(round.serial - 2));
 }
 
@@ -80,7 +110,7 @@ async function requireSnapshot(
   { stored, disk, round }: Order,
   signal: AbortSignal,
 ): Promise<Snapshot> {
-  const name = nameStandbySnapshot(disk, round);
+  const name = nameCapture(nameRound(round), disk);
   const snapshot = await clusterApi.get(snapshots, { ...stored.metadata, name }, signal);
   // Check what the snapshot is of, because any user in the namespace can create one with this name first. A custom volume that
   // became a root disk in this way would have no ID range of its own.

@@ -11,7 +11,7 @@ import { HostError } from '../exec/host-error.ts';
 import { instanceHostName, ownerOfVolume } from '../instance/names.ts';
 import type { Arrivals } from '../move/arrivals.ts';
 import { endTransfer } from '../transfer/volume-transfer.ts';
-import { fetchCopy, tagStandby, type FetchDeps } from './fetch-copy.ts';
+import { fetchCopy, tagStandby, type FetchDeps, readCapture } from './fetch-copy.ts';
 import { nameSlot } from './name-slot.ts';
 import { describeDisk, idOfRecord } from './standby-records.ts';
 
@@ -104,7 +104,7 @@ async function refresh(
   if (kind === 'working') return undefined;
   const told =
     kind === 'done'
-      ? { member: memberName, pool, copy: round }
+      ? { member: memberName, pool, copy: { ...round, capture: await readCapture(deps, stored, round) } }
       : { ...standby, message: `member ${memberName}: ${message}` };
   await commitStatus(deps, instances, stored, { standby: told }, signal);
   if (kind === 'done') return undefined;

@@ -1,3 +1,4 @@
+import type { Capture } from '../../api/capture/consistency.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import type { CopiedDisk } from '../../api/healing/standby.ts';
 import { instanceHostName, storageVolumeName, volumeName } from '../instance/names.ts';
@@ -7,6 +8,9 @@ import type { StandbyDisk } from './name-slot.ts';
 export interface StandbyRecord extends CopiedDisk, StandbyDisk {
   /** The timestamp (`at`) of the last complete copy. That copy may have been reported already, so it is not fetched again. */
   readonly doneAt?: string;
+  /** The Snapshot of that round, and what it reported. */
+  readonly snapshotUID?: string;
+  readonly capture?: Capture | undefined;
 }
 
 export function describeDisk(

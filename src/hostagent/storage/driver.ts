@@ -134,6 +134,7 @@ export type StorageStep =
       readonly action: 'createSnapshot';
       /** The snapshot gets this content instead of the volume's, as if it had been taken elsewhere. */
       readonly from?: Extract<VolumeOrigin, { kind: 'image' }> | ForeignOrigin | undefined;
+      readonly writers?: Writers | undefined;
     } & SnapshotRef)
   | ({ readonly action: 'deleteSnapshot' } & SnapshotRef)
   /** Reverts the volume to the snapshot, which is kept. The volume must not be in use. */
@@ -142,6 +143,20 @@ export type StorageStep =
   | { readonly action: 'deleteImage'; readonly digest: string }
   /** Removes the leftovers of interrupted steps. */
   | { readonly action: 'removeLeftovers' };
+
+/** The instances that write to a volume while its snapshot is taken. */
+export interface Writers {
+  /** They are running and write files, so a driver without native snapshots should copy before it pauses them. */
+  readonly wantsPrecopy: boolean;
+  /**
+   * Runs the work that fixes the snapshot's content, while they are frozen. A driver calls this once, and holds no lock
+   * meanwhile: it waits for the other disks of the capture. With `isAtomic`, a disk that is captured alone cannot be torn.
+   */
+  pause(work: () => Promise<void>, how: { readonly isAtomic: boolean }): Promise<void>;
+}
+
+/** For a volume that is not in use. */
+export const noWriters: Writers = { wantsPrecopy: false, pause: (work) => work() };
 
 /**
  * If set, the former content is kept as a volume of this name, without snapshots, unless an earlier attempt has already

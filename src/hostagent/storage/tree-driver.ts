@@ -1,20 +1,24 @@
 import { join } from 'node:path';
+import { gzipSync } from 'node:zlib';
 import { HostError, isHostError } from '../exec/host-error.ts';
 import { withRevert } from '../exec/revert.ts';
+import { readCommand } from '../exec/stream-command.ts';
 import type { ReportProgress } from '../jobs.ts';
 import { receiveForeign } from '../transfer/foreign-snapshot.ts';
 import { counted } from '../transfer/receive-tree.ts';
 import { auditTree } from './content/audit-tree.ts';
 import { copyMs } from './content/copy-files.ts';
 import { replaceTree } from './content/replace-tree.ts';
+import { collectSubvolumes, describeListingSubvolumes, encodeSubvolumes } from './content/subvolumes.ts';
 import { diskProgram } from './disk-program.ts';
-import type {
-  PoolObservation,
-  PoolRef,
-  PoolUsage,
-  StorageDriver,
-  StorageStep,
-  VolumeSpec,
+import {
+  type PoolObservation,
+  type PoolRef,
+  type PoolUsage,
+  type StorageDriver,
+  type StorageStep,
+  type VolumeSpec,
+  noWriters,
 } from './driver.ts';
 import { fill } from './content/fill-tree.ts';
 import { readDirectoryHealth } from './health/directory-health.ts';
@@ -63,7 +67,13 @@ export function createTreeDriver(
       const directory = findEntry(pool, entries, nameSnapshot(snapshot));
       const tree = await readOwned(deps, directory, signal);
       const rights = rightsFor(await auditTree(deps.files, tree, signal));
-      return packTree(deps.sessions, equipReader(tree, rights), signal, packing);
+      const listing = describeListingSubvolumes(directory);
+      const head =
+        deps.trees.hasSubvolumes &&
+        encodeSubvolumes(await collectSubvolumes(readCommand(deps.sessions, listing, signal)));
+      const archive = await packTree(deps.sessions, equipReader(tree, rights), signal, packing);
+      if (head !== undefined) archive.unshift(packing === 'stable' ? head : gzipSync(head));
+      return archive;
     },
   };
 }
@@ -226,8 +236,13 @@ async function createSnapshot(
   const volume = findEntry(pool, entries, step.volume);
   const own = await readIds(deps, volume, signal);
   await withDraft(deps, pool, { name, entries }, signal, async (draft) => {
-    if (step.from === undefined) await trees.copy(volume, draft, own, signal);
-    else if (step.from.kind === 'foreign') {
+    if (step.from === undefined) {
+      const { writers = noWriters } = step;
+      const copy = (): Promise<void> => trees.copy(volume, draft, own, signal);
+      // btrfs takes nested subvolumes one after another.
+      const isAtomic = trees.hasSubvolumes !== true;
+      await (trees.capture?.(volume, draft, own, writers, signal) ?? writers.pause(copy, { isAtomic }));
+    } else if (step.from.kind === 'foreign') {
       const { source, sizeBytes } = step.from;
       await trees.copy(volume, draft, own, signal);
       if (sizeBytes !== undefined) await trees.limit(draft, sizeBytes, signal);
@@ -236,7 +251,12 @@ async function createSnapshot(
       const tree = { directory: draft, owner: storedAs, storedAs, ids: workerOf(own, deps.idMap) };
       const origin = { ...step.from, source: counted(deps, source, report) };
       const allowance = allowanceOf(own, own.base === 0 && origin.isTrusted === true);
-      await receiveForeign(deps, { draft: tree, allowance }, origin, signal);
+      await receiveForeign(
+        deps,
+        { draft: tree, allowance, hasSubvolumes: trees.hasSubvolumes },
+        origin,
+        signal,
+      );
       await giveTo(files, own, draft, signal);
     } else {
       await fill(deps, pool, { from: step.from, draft, own, entries }, report, signal);

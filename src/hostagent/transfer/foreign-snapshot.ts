@@ -21,13 +21,14 @@ find "$1" -mindepth 1 -maxdepth 1 ! -name rootfs \\( ! -type f -o -links +1 -o -
  */
 export async function receiveForeign(
   { files, sessions }: { readonly files: PoolFiles; readonly sessions: SessionRunner },
-  { draft, allowance }: Pick<FilesPass, 'allowance' | 'draft'>,
+  { draft, allowance, hasSubvolumes }: Pick<FilesPass, 'allowance' | 'draft' | 'hasSubvolumes'>,
   { source, isDisk }: ForeignOrigin,
   signal: AbortSignal,
 ): Promise<void> {
   const pass = {
     draft,
     allowance,
+    hasSubvolumes,
     source,
     offer: { hasDisk: isDisk },
     snapshot: undefined,

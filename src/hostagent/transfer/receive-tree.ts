@@ -125,7 +125,13 @@ async function fillByFiles(
   const storedAs = trees.rootOf(own);
   await giveTo(files, { base: storedAs }, directory, signal);
   const draft = { directory, owner: storedAs, storedAs, ids: workerOf(own, deps.idMap) };
-  const pass = { ...part, draft, isFirst, allowance: allowanceOf(own, storedAs === 0) };
+  const pass = {
+    ...part,
+    draft,
+    isFirst,
+    hasSubvolumes: trees.hasSubvolumes,
+    allowance: allowanceOf(own, storedAs === 0),
+  };
   await receiveFiles(deps, pass, signal);
   // Flushed now, so that it does not add to the time for which the instance is stopped.
   if (part.isChanging) await files.run('sync', ['-f', '--', directory], signal, flushMs);

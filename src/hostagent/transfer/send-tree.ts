@@ -6,6 +6,7 @@ import { readCommand, type StreamedCommand } from '../exec/stream-command.ts';
 import { countIds, fewestIds } from '../id-map.ts';
 import { auditTree } from '../storage/content/audit-tree.ts';
 import { archiveTree } from '../storage/content/pack-tree.ts';
+import { describeListingSubvolumes } from '../storage/content/subvolumes.ts';
 import { findEntry, lookInto, nameSnapshot, parseSnapshot } from '../storage/content/tree-entries.ts';
 import { readOwned, type OwnerTools } from '../storage/content/tree-owners.ts';
 import { equipReader } from '../storage/content/tree-rights.ts';
@@ -122,6 +123,7 @@ async function openAnswer(
   if (call.kind === 'blocks') return run(describeSendingBlocks(directory, device));
   if (call.kind === 'archive' && device !== undefined) throw refuseRawArchive();
   if (call.kind === 'state') return run(describePackingState(directory));
+  if (call.kind === 'subvolumes') return run(describeListingSubvolumes(directory));
   const found = await readOwned(deps, directory, signal);
   if (call.kind === 'peer') return sendToPeer(deps, found, { ...call, input }, signal);
   if (call.kind === 'survey') return [Buffer.from(JSON.stringify(await auditTree(files, found, signal)))];

@@ -1,4 +1,5 @@
 import { join } from 'node:path';
+import { ignoreReasons } from '../../api/api-error.ts';
 import { HostError } from '../exec/host-error.ts';
 import type { SessionRunner } from '../exec/session.ts';
 import { feedCommand, type StreamedCommand } from '../exec/stream-command.ts';
@@ -6,6 +7,7 @@ import { asRootOf, type OwnedTree } from '../storage/content/as-root-of.ts';
 import { auditTree } from '../storage/content/audit-tree.ts';
 import { copyMs } from '../storage/content/copy-files.ts';
 import { extractTree } from '../storage/content/extract-archive.ts';
+import { collectSubvolumes, recreateSubvolumes } from '../storage/content/subvolumes.ts';
 import type { Rights, TreeNeeds } from '../storage/content/tree-needs.ts';
 import { equip, rightsFor, type Allowance } from '../storage/content/tree-rights.ts';
 import { machineDiskFile } from '../storage/content/unpack-disk.ts';
@@ -133,6 +135,8 @@ export interface FilesPass {
   readonly isChanging: boolean;
   /** The target directory was copied from another tree than the source, so times and inodes cannot be compared. */
   readonly isUnrelated?: boolean;
+  /** See `Trees.hasSubvolumes`. */
+  readonly hasSubvolumes?: true | undefined;
 }
 
 interface SurveyedPass extends FilesPass {
@@ -166,6 +170,12 @@ export async function receiveFiles(
     const call = { kind: 'archive', snapshot, rights: rightsFor(needs) } as const;
     await extractTree(sessions, draft, (until) => source(call, until), signal);
   } else await syncFiles(sessions, { ...pass, draft, device, rights: needs && rightsFor(needs) }, signal);
+  if (pass.hasSubvolumes === undefined || pass.offer.hasDisk === true) return;
+  // A member of an earlier release does not know this call.
+  const list = await collectSubvolumes(source({ kind: 'subvolumes', snapshot }, signal)).catch(
+    ignoreReasons('BadRequest'),
+  );
+  if (list !== undefined) await recreateSubvolumes(sessions, draft, list, signal);
 }
 
 /** A raw disk cannot be sent in an archive, which would hold only the disk's empty placeholder file. */

@@ -23,6 +23,8 @@ export type TransferCall =
   | { readonly kind: 'offer' }
   /** Returns `TreeNeeds` as JSON. The calls that follow name the `rights` that those needs require. */
   | { readonly kind: 'survey'; readonly snapshot: string | undefined }
+  /** Returns the list of nested btrfs subvolumes: see `subvolumes.ts`. */
+  | { readonly kind: 'subvolumes'; readonly snapshot: string | undefined }
   /** Returns a tarball of `rootfs/`, for trees that rsync cannot transfer. */
   | { readonly kind: 'archive'; readonly snapshot: string | undefined; readonly rights: Rights }
   /** Lists the volume's files, so that the receiver can detect which have changed since its last pass. */
@@ -218,6 +220,7 @@ export function parseCall(text: string): TransferCall {
       };
     case 'blocks':
     case 'state':
+    case 'subvolumes':
     case 'survey':
       return { kind, snapshot: readOptional(snapshot) };
     case 'stream':

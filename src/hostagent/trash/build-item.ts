@@ -94,6 +94,7 @@ function describeSnapshot(snapshot: Snapshot, erasedAt: string): NonNullable<Tra
       expiresAt: isTemporary(snapshot) ? erasedAt : spec.expiresAt,
       description: spec.description?.slice(0, 256),
       settings: spec.settings,
+      capture: status?.capture,
       storedName: name,
       storedUID: uid,
     },

@@ -1,3 +1,4 @@
+import { isTorn, tornMessage } from '../../api/capture/consistency.ts';
 import { findCondition, isTrue } from '../../api/conditions.ts';
 import { addDuration } from '../../api/formats/duration.ts';
 import { toObjectName } from '../../api/formats/lxd-name.ts';
@@ -85,6 +86,8 @@ export async function followSnapshot(call: Call, created: Snapshot): Promise<voi
   const check = ({ status }: Snapshot): string | true => {
     const { message = 'waiting for its member', reason } = findCondition(status, 'Ready') ?? {};
     if (isTrue(status, 'Stalled') || reason === 'MemberOffline') throw new Error(message);
+    // LXD's clients have no way to show a warning.
+    if (created.spec.replaces === undefined && isTorn(status?.capture)) throw new Error(tornMessage);
     return isTrue(status, 'Ready') || message;
   };
   await waitUntil(call, snapshots, created, check, diskPatienceMs).catch(async (error: unknown) => {

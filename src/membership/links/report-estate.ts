@@ -1,6 +1,7 @@
 import { namespaces } from '../../api/builtin.ts';
+import { findShutdown } from '../../api/cluster/shutdown.ts';
 import { findCondition } from '../../api/conditions.ts';
-import { clusterLinks, members } from '../../api/generated/resources.ts';
+import { clusterLinks, members, clusters } from '../../api/generated/resources.ts';
 import {
   failoverCondition,
   fencingReason,
@@ -11,6 +12,7 @@ import {
 } from '../../api/link/failover.ts';
 import { replicaModeLabel } from '../../api/link/replica.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
+import { clusterName } from '../../api/names.ts';
 import type { ClusterReader } from '../../runtime/cluster-api.ts';
 
 type Reader = Pick<ClusterReader, 'get' | 'list'>;
@@ -22,6 +24,8 @@ type Reader = Pick<ClusterReader, 'get' | 'list'>;
 export async function reportEstate(api: Reader, link: string, signal: AbortSignal): Promise<Estate> {
   const names = await listNamespaces(api, (one) => findHeir(one) === link, signal);
   if (names.length === 0) return noEstate;
+  // The outage that follows a shutdown is planned.
+  if (findShutdown(await api.get(clusters, { name: clusterName }, signal)) !== undefined) return noEstate;
   // List the members after the namespaces. A member that joins later, and so is missed here, already sees the failover target
   // and asks it before starting an instance.
   const { items } = await api.list(members, {}, signal);

@@ -28,6 +28,7 @@ import { findTarget } from '../../reconcilers/move/obstacles.ts';
 import { orderWaiting } from '../../reconcilers/placement/waiting-order.ts';
 import type { Scenario } from '../scenario.ts';
 import { StoredInformer } from '../stored-informer.ts';
+import { followHealing } from './protection.ts';
 import { followSurvival } from './survival.ts';
 import { assumeImported } from './assume-ready.ts';
 import { findHostProblem, findNicProblem, readOnHost } from './host-view.ts';
@@ -105,6 +106,10 @@ export class ControllerForecast implements Disposable {
       if (index % instancesPerTurn === instancesPerTurn - 1) await letOthersWork();
       await this.#place(instance);
     }
+  }
+
+  followHealing(): void {
+    followHealing(this.#scenario, this.#world, this.#clock);
   }
 
   followSurvival(): Promise<void> {

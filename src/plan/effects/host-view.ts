@@ -1,6 +1,7 @@
 import { namespaces } from '../../api/builtin.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import * as kinds from '../../api/generated/resources.ts';
+import { profiles } from '../../api/generated/resources.ts';
 import { expandPresent, type ExpandedInstance } from '../../api/instance/expand-instance.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
 import type { Effect } from '../../api/plan.ts';
@@ -88,4 +89,8 @@ export function findNicProblem(after: HostView, before?: HostView): Effect | und
     if (problem !== undefined && before?.nics.get(name)?.problem === undefined)
       return { type: 'Blocked', message: `NIC ${name}: ${problem}` };
   return undefined;
+}
+
+export function expandIn(view: StoreView, instance: Instance): ExpandedInstance {
+  return expandPresent(instance, (name) => view.get(profiles, { ...instance.metadata, name }));
 }

@@ -1,4 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
+import { listVolumeParts } from '../../api/capture/with-volumes.ts';
 import { assessHold } from '../../api/cluster/upgrade-hold.ts';
 import type { Cluster } from '../../api/generated/cluster.ts';
 import type { Instance } from '../../api/generated/instance.ts';
@@ -10,10 +11,12 @@ import {
   storageVolumes,
   transfers,
   members,
+  snapshots,
 } from '../../api/generated/resources.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
 import type { Transfer } from '../../api/generated/transfer.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
+import { restoresVolumes } from '../../api/operation.ts';
 import type { Resource } from '../../api/resource.ts';
 import { findDueRequests } from '../../api/storage/disk-requests.ts';
 import type { Scenario } from '../scenario.ts';
@@ -79,6 +82,14 @@ function followOperation(scenario: Scenario, operation: Operation, before: Opera
   if (instance === undefined) {
     if (action === 'Restore') scenario.noteErasure(target, describeRestore(snapshot).message, operation);
     return;
+  }
+  const view = scenario.viewAfter();
+  const whole = restoresVolumes(operation.spec)
+    ? view.get(snapshots, { ...operation.metadata, name: snapshot })
+    : undefined;
+  for (const part of listVolumeParts(whole)) {
+    const volume = view.get(storageVolumes, { ...operation.metadata, name: part.name });
+    if (volume !== undefined) scenario.noteErasure(volume, describeRestore(part.snapshot).message, operation);
   }
   // Simulates the request that the controller hands to the member. `followHosts` finds its effects.
   const { name, uid = '' } = operation.metadata;

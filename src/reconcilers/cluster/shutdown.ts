@@ -6,6 +6,7 @@ import type { Member, MemberStatusShutdown } from '../../api/generated/member.ts
 import type { BootOf } from '../../api/instance/boot-sequence.ts';
 import { shouldRun } from '../../api/instance/should-run.ts';
 import { keyOf } from '../../api/resource.ts';
+import { isDeleting } from '../finalizers.ts';
 import { isOnline } from '../member/availability.ts';
 
 type Shutdown = ClusterStatusShutdown;
@@ -14,6 +15,8 @@ export interface ShutdownFacts {
   readonly members: readonly Member[];
   readonly instances: readonly Instance[];
   readonly bootOf: BootOf;
+  /** Returns why no standby copy of the instance can be made now. */
+  readonly findCopyProblem: (instance: Instance) => string | undefined;
   /** The `spec.shutdown` request that was already stored when the cluster started after all hosts were off. */
   readonly outdatedRequest: string | undefined;
   readonly nowMs: number;
@@ -118,8 +121,30 @@ function stopInstances(current: Shutdown, elapsed: number, facts: ShutdownFacts)
     return { status: { ...current, message }, hold, release: [] };
   }
   if (hold.length > 0 && elapsed < 1) return { status: current, hold, release: [] };
-  const problems = running.map((instance) => `${keyOf(instance)} did not stop in time, and is killed`);
+  const stale = instances.filter(
+    (instance) => lacksLastCopy(instance, current) && online.has(instance.status?.member ?? ''),
+  );
+  const copying =
+    elapsed < 1 ? stale.find((instance) => facts.findCopyProblem(instance) === undefined) : undefined;
+  if (copying !== undefined)
+    return {
+      status: { ...current, message: `waiting for the last standby copy of ${keyOf(copying)}` },
+      hold,
+      release: [],
+    };
+  const problems = [
+    ...running.map((instance) => `${keyOf(instance)} did not stop in time, and is killed`),
+    ...stale.map(
+      (instance) =>
+        `the standby copy of ${keyOf(instance)} lacks its last writes: ${facts.findCopyProblem(instance) ?? 'it was not made in time'}`,
+    ),
+  ];
   return { status: enter(current, 'ClosingPools', problems, facts), hold, release: [] };
+}
+
+function lacksLastCopy({ metadata, spec, status }: Instance, { request }: Shutdown): boolean {
+  const wantsCopy = spec.standby !== undefined && status?.standby !== undefined && !isDeleting(metadata);
+  return wantsCopy && status.standby?.copy?.shutdown !== request;
 }
 
 function awaitHosts(current: Shutdown, step: HostStep, isLate: boolean, facts: ShutdownFacts): Shutdown {
@@ -137,6 +162,10 @@ function awaitHosts(current: Shutdown, step: HostStep, isLate: boolean, facts: S
     if (isOnline(member)) return `member ${name} did not ${step.action} in time`;
     return member.spec.evacuated === true ? [] : describeOffline(name);
   });
+  for (const link of facts.members.flatMap((member) => reportOf(member)?.armedLinks ?? []))
+    problems.push(
+      `cluster ${link} has not confirmed the shutdown, and may take over; remove spec.failover from its link`,
+    );
   // Drop members that went offline, so that their return does not end the shutdown while the hosts are being powered off.
   const members = current.members?.filter((name) => !problems.includes(describeOffline(name)));
   return enter({ ...current, members }, step.next, problems, facts);

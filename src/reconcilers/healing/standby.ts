@@ -1,5 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { isInGroups } from '../../api/access/restriction.ts';
+import { describeCapture } from '../../api/capture/consistency.ts';
+import type { CaptureState } from '../../api/capture/evaluate-capture.ts';
 import { isTrue, type ConditionText } from '../../api/conditions.ts';
 import { formatTimestamp } from '../../api/formats/timestamp.ts';
 import type { Instance, InstanceStandby } from '../../api/generated/instance.ts';
@@ -13,7 +15,9 @@ import {
   locateCopy,
   readLineage,
   type Standby,
+  isCopiedIn,
 } from '../../api/healing/standby.ts';
+import { shouldRun } from '../../api/instance/should-run.ts';
 import { formatKey, keyOf } from '../../api/resource.ts';
 import { unavailability } from '../member/availability.ts';
 import type { FindPlace } from '../placement/place.ts';
@@ -23,6 +27,12 @@ export interface StandbyFacts {
   readonly localPool: string | undefined;
   /** The local volumes that only this instance uses. */
   readonly volumes: readonly StorageVolume[];
+  /** The local volumes that another instance uses too. They cannot follow this one. */
+  readonly strandedVolumes?: readonly string[];
+  /** The state of the Snapshots for the copy in progress. */
+  readonly capture?: CaptureState | undefined;
+  /** The request of the cluster's shutdown that is under way. */
+  readonly shutdown?: string | undefined;
   /** The groups that its namespace's Restriction allows. */
   readonly allowedGroups?: readonly string[] | undefined;
   readonly getMember: (name: string) => Member | undefined;
@@ -37,8 +47,12 @@ export interface StandbyPlan {
   readonly problem?: string;
 }
 
+/** The pause before a capture that has failed is taken again. */
+const retrySeconds = 15;
+
 /** Chooses the member that holds an instance's standby copy, and decides whether a refresh is due. */
-export function planStandby(instance: Instance, facts: StandbyFacts): StandbyPlan {
+export function planStandby(stored: Instance, facts: StandbyFacts): StandbyPlan {
+  const instance = withoutEndedShutdown(stored, facts);
   const { spec, status = {} } = instance;
   const { standby, move } = status;
   const resting = { standby: standby && { ...standby, next: undefined } };
@@ -51,14 +65,26 @@ export function planStandby(instance: Instance, facts: StandbyFacts): StandbyPla
   const chosen = chooseMember(instance, spec.standby, facts);
   const plan = { ...chosen, standby: withLastCopy(chosen.standby, instance, facts) };
   if (plan.standby === undefined || plan.problem !== undefined) return plan;
-  return { standby: withNextRound(instance, plan.standby, spec.standby, facts) };
+  const lost = plan.standby.copy?.volumes?.find(({ name }) => facts.strandedVolumes?.includes(name));
+  // A copy without the volume must not replace the one that has it.
+  if (lost !== undefined)
+    return { standby: { ...plan.standby, next: undefined }, problem: 'no further copy is made' };
+  const planned = withNextRound(instance, plan.standby, spec.standby, facts);
+  const { capture } = facts;
+  return capture !== undefined && 'message' in capture && planned === plan.standby
+    ? { standby: planned, problem: `the next copy has failed: ${capture.message}` }
+    : { standby: planned };
 }
 
 /** The condition `StandbyFresh`; undefined for an instance that wants no copy. */
 export function describeStandby(
   instance: Instance,
   problem: string | undefined,
-  { nowMs, volumes }: Pick<StandbyFacts, 'nowMs' | 'volumes'>,
+  {
+    nowMs,
+    strandedVolumes: [stranded] = [],
+    volumes,
+  }: Pick<StandbyFacts, 'nowMs' | 'strandedVolumes' | 'volumes'>,
 ): ConditionText | undefined {
   if (instance.spec.standby === undefined) return undefined;
   const { standby } = instance.status ?? {};
@@ -67,12 +93,34 @@ export function describeStandby(
   const why = problem ?? standby?.message;
   if (untilMs === undefined)
     return { status: 'False', reason: 'NoCopy', message: why ?? 'its first copy is being created' };
-  const told = `member ${member} has a copy of its disk from ${copy?.at ?? ''}${why === undefined ? '' : `; ${why}`}`;
+  const told = `member ${member} has a copy of its disk from ${copy?.at ?? ''} (${describeCapture(copy?.capture)})${why === undefined ? '' : `; ${why}`}`;
   if (isSuperseded(copy, instance, volumes))
     return { status: 'False', reason: 'Superseded', message: `from before a restore or a rebuild: ${told}` };
+  const incomplete = (cause: string): ConditionText => ({
+    status: 'False',
+    reason: 'Incomplete',
+    message: `${cause}: ${told}`,
+  });
+  if (stranded !== undefined)
+    return incomplete(`volume ${stranded} cannot be copied until it is detached from its other instances`);
+  const added = volumes.find((volume) => !isCopiedIn(copy, volume));
+  if (added !== undefined) return incomplete(`volume ${added.metadata.name} is not copied yet`);
   return nowMs <= untilMs
     ? { status: 'True', reason: 'Fresh', message: told }
     : { status: 'False', reason: 'TooOld', message: `too old: ${told}` };
+}
+
+/** The last copy of a shutdown becomes an ordinary one once the disks can change again. */
+function withoutEndedShutdown(instance: Instance, { getMember, shutdown }: StandbyFacts): Instance {
+  const { member = '', pid, standby } = instance.status ?? {};
+  if (standby?.copy?.shutdown === undefined) return instance;
+  const isBack =
+    shutdown === undefined && getMember(member)?.status?.restartedDuring === standby.copy.shutdown;
+  if (pid === undefined && !isBack) return instance;
+  return {
+    ...instance,
+    status: { ...instance.status, standby: { ...standby, copy: { ...standby.copy, shutdown: undefined } } },
+  };
 }
 
 /** Whether the standby copy is the instance's only disk, because its new member has not yet turned it into a root disk. */
@@ -150,17 +198,31 @@ function withNextRound(
   const last = next ?? copy;
   // The clock of an earlier leader may have been ahead.
   const ageSeconds = last === undefined ? Infinity : Math.abs(facts.nowMs - Date.parse(last.at)) / 1_000;
+  const { heldForShutdown, pid } = instance.status ?? {};
+  const isDown = pid === undefined && (heldForShutdown === true || !shouldRun(instance));
+  const shutdown = isDown ? facts.shutdown : undefined;
+  const state = next && facts.capture?.kind;
   const isOfNoUse =
+    (shutdown !== undefined && last?.shutdown !== shutdown) ||
+    (state === 'lost' && ageSeconds >= retrySeconds) ||
     (next === undefined && standby.former !== undefined) ||
     isSuperseded(last, instance, facts.volumes) ||
     !isDeepStrictEqual(listUids(last?.volumes), listUids(volumes));
   // Rounds are identified by their timestamp, so they must be at least a second apart.
-  const isDue = isOfNoUse ? ageSeconds >= 1 : next === undefined && ageSeconds >= everySeconds;
+  const isDue = isOfNoUse
+    ? ageSeconds >= 1
+    : (next === undefined || state === 'unsound') && shutdown === undefined && ageSeconds >= everySeconds;
   if (!isDue) return standby;
   const lineage = readLineage(instance.status);
   return {
     ...standby,
-    next: { serial: (copy?.serial ?? 0) + 1, at: formatTimestamp(facts.nowMs), lineage, volumes },
+    next: {
+      serial: (copy?.serial ?? 0) + 1,
+      at: formatTimestamp(facts.nowMs),
+      lineage,
+      volumes,
+      ...(shutdown !== undefined && { shutdown }),
+    },
   };
 }
 

@@ -120,6 +120,7 @@ export function renameSnapshot(
       renamedFrom: spec.renamedFrom ?? { name, uid, takenAt, sequence: status?.sequence },
       description: spec.description,
       settings: spec.settings,
+      capture: status?.capture ?? spec.capture,
       // A snapshot that is being deleted has moved with the disk too, and needs an object, already expired, to be removed.
       expiresAt: deletionTimestamp ?? spec.expiresAt,
     },

@@ -1,3 +1,4 @@
+import { evaluateCapture } from '../../api/capture/evaluate-capture.ts';
 import { findCondition } from '../../api/conditions.ts';
 import { formatTimestamp } from '../../api/formats/timestamp.ts';
 import type { Instance } from '../../api/generated/instance.ts';
@@ -41,6 +42,7 @@ interface ReplicaStep {
 // just been updated.
 const snapshotFreshMs = 300_000;
 const snapshotRetakenMs = 310_000;
+const lostRetakenMs = 15_000;
 
 export function beginRollout({ set }: Situation): Rollout {
   const { uid = '', resourceVersion = '' } = set.metadata;
@@ -150,7 +152,7 @@ function planSnapshot(
   if (record.diskID !== stored.diskID || record.overrides !== stored.overrides) return step;
   if (record.diskID === undefined) return undefined;
   if (snapshot === undefined)
-    return { ...step, write: { verb: 'create', object: buildSnapshot(set, rollout, record.name) } };
+    return { ...step, write: { verb: 'create', object: buildSnapshot(situation, rollout, record.name) } };
   return followSnapshot(step, snapshot, nowMs);
 }
 
@@ -160,6 +162,17 @@ function followSnapshot(
   nowMs: number,
 ): ReplicaStep | undefined {
   const ready = findCondition(snapshot.status, readyCondition);
+  const state = evaluateCapture([snapshot]);
+  if ('message' in state && !isDeleting(snapshot.metadata)) {
+    const refused = { ...step, activity: `${step.activity}: ${state.message}` };
+    // Each attempt freezes the replica, so a torn snapshot is retaken only seldom.
+    const isDue = hasLasted(
+      ready?.lastTransitionTime,
+      state.kind === 'lost' ? lostRetakenMs : snapshotRetakenMs,
+      nowMs,
+    );
+    return isDue ? { ...refused, write: { verb: 'delete', object: snapshot } } : refused;
+  }
   if (ready?.status !== 'True' || isDeleting(snapshot.metadata))
     return { ...step, activity: `${step.activity}${ready?.message ? `: ${ready.message}` : ''}` };
   if (!hasLasted(ready.lastTransitionTime, snapshotFreshMs, nowMs)) return undefined;

@@ -1,3 +1,4 @@
+import { rolloutSnapshotLabel } from '../../api/capture/build-capture.ts';
 import type { Snapshot } from '../../api/generated/snapshot.ts';
 import { hashTemplate, readTemplateHash } from '../../api/instance/instance-set.ts';
 import { hasRolloutFailed } from '../../api/instance/rollout.ts';
@@ -8,7 +9,7 @@ import { chooseNext, isProven, listNames, waitFor, listClaimed } from './pace.ts
 import { isRestartDue } from './plan-replicas.ts';
 import { planRestarts } from './restart.ts';
 import { planRollback } from './roll-back.ts';
-import { rolloutSnapshotLabel, trackDeadline, type Rollout } from './rollout-record.ts';
+import { trackDeadline, type Rollout } from './rollout-record.ts';
 import { waiting, type RolloutStep, type Situation, type Write } from './rollout-step.ts';
 
 /** The next step towards the end state in `situation.plan`, apart from scaling. */

@@ -1,6 +1,11 @@
+import { nameCapture } from '../../api/capture/build-capture.ts';
+import { hasVolumes } from '../../api/capture/with-volumes.ts';
 import { isTrue } from '../../api/conditions.ts';
 import type { Instance } from '../../api/generated/instance.ts';
+import type { Operation } from '../../api/generated/operation.ts';
+import { operations } from '../../api/generated/resources.ts';
 import { describeClaim } from '../../api/instance/claim.ts';
+import { instanceSetLabel } from '../../api/instance/set-marks.ts';
 import { findDueRequests, readDiskID } from '../../api/storage/disk-requests.ts';
 import { briefLine } from '../../base/plain-line.ts';
 import { isDeleting } from '../finalizers.ts';
@@ -105,10 +110,35 @@ function planRevert(situation: Situation, rollout: Rollout, { replica, record }:
   });
   if (diskID !== readDiskID(replica)) return keepDisk('it was restored or rebuilt during the rollout');
   if (snapshot === undefined || isDeleting(snapshot.metadata)) return keepDisk('its snapshot was deleted');
+  if (hasVolumes(snapshot))
+    return {
+      ...step,
+      write: { verb: 'update', before: replica, object: markChanged(object, markRestoring(rollout)) },
+    };
   const restore = { snapshot: snapshot.metadata.name, request: rollout.id };
   return {
     ...step,
     write: { verb: 'update', before: replica, object: { ...object, spec: { ...object.spec, restore } } },
+  };
+}
+
+/** Only an Operation restores volumes. The write that reverts the spec leaves this mark, until that has succeeded. */
+function markRestoring(rollout: Rollout): Rollout {
+  return { ...rollout, id: `${rollout.id}-restoring` };
+}
+
+function buildRestore({ set }: Situation, { id }: Rollout, { name, diskID }: ReplicaRecord): Operation {
+  const of = { kind: 'Instance', name } as const;
+  const snapshot = nameCapture({ purpose: 'rollout', id }, of);
+  return {
+    apiVersion: operations.apiVersion,
+    kind: operations.kind,
+    metadata: {
+      namespace: set.metadata.namespace ?? '',
+      name: `${name}-rollback-${id}`,
+      labels: { [instanceSetLabel]: set.metadata.name },
+    },
+    spec: { action: 'Restore', of, snapshot, diskID, withVolumes: true },
   };
 }
 
@@ -119,6 +149,22 @@ function followRevert(situation: Situation, rollout: Rollout, { replica, record 
     write,
     record: trackDeadline(situation, record, isTimed && !isInterrupted(replica)),
   });
+  if (isChangedBy(markRestoring(rollout), replica)) {
+    const [activity, object] = [
+      `restoring the disks of ${record.name}`,
+      buildRestore(situation, rollout, record),
+    ];
+    const found = situation.getOperation(object.metadata.name);
+    if (found === undefined) return wait(activity, true, { verb: 'create', object });
+    const { outcome } = found.status ?? {};
+    if (outcome === undefined) return wait(activity, false);
+    if (outcome.phase !== 'Succeeded') return wait(`${activity}: ${outcome.message}`, true);
+    return wait(activity, false, {
+      verb: 'update',
+      before: replica,
+      object: markChanged(replica, undefined),
+    });
+  }
   const { restore, ...spec } = replica.spec;
   if (restore?.request === rollout.id) {
     const activity = `restoring the disk of ${record.name}`;

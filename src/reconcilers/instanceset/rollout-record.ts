@@ -1,5 +1,6 @@
 // What an in-place rollout stores about each replica, so that any leader can roll the replica back.
 import { isDeepStrictEqual } from 'node:util';
+import { buildCapture, nameCapture, rolloutSnapshotLabel } from '../../api/capture/build-capture.ts';
 import { parseBytes } from '../../api/formats/quantity.ts';
 import { formatTimestamp } from '../../api/formats/timestamp.ts';
 import type {
@@ -8,7 +9,6 @@ import type {
   InstanceSetStatusRolloutReplica,
 } from '../../api/generated/instance-set.ts';
 import type { Instance, InstanceSpec } from '../../api/generated/instance.ts';
-import { snapshots } from '../../api/generated/resources.ts';
 import type { Snapshot } from '../../api/generated/snapshot.ts';
 import { atRevision, buildReplica, readTemplateHash } from '../../api/instance/instance-set.ts';
 import { templateHashLabel } from '../../api/instance/set-marks.ts';
@@ -16,7 +16,6 @@ import { exitAnnotation, hasExited } from '../../api/instance/should-run.ts';
 import { updateReplica } from '../../api/instance/update-replica.ts';
 import { withoutHistory } from '../../api/instance/without-history.ts';
 import { readDiskID } from '../../api/storage/disk-requests.ts';
-import { nameSnapshot } from '../../api/storage/snapshot-names.ts';
 import { findRootDisk } from '../instance/devices.ts';
 import { hasLasted } from './pace.ts';
 import { isServing, withAnnotations } from './replica-state.ts';
@@ -30,8 +29,6 @@ export type ReplicaRecord = InstanceSetStatusRolloutReplica;
  * removed together with the spec.
  */
 const rolloutAnnotation = 'muster.dev/rollout';
-/** A snapshot label with the name of the set that deletes the snapshot when its rollout ends. */
-export const rolloutSnapshotLabel = 'muster.dev/rollout-of';
 
 export function isChangedBy({ id }: Rollout, { metadata }: Instance): boolean {
   return metadata.annotations?.[rolloutAnnotation] === id;
@@ -108,20 +105,13 @@ function readTemplateSpec(set: InstanceSet, hash: string, name: string): Instanc
   return former === undefined ? {} : withoutHistory(buildReplica(former, name).spec);
 }
 
-export function buildSnapshot({ metadata }: InstanceSet, { id }: Rollout, instance: string): Snapshot {
-  return {
-    apiVersion: snapshots.apiVersion,
-    kind: snapshots.kind,
-    metadata: {
-      namespace: metadata.namespace ?? '',
-      name: nameSnapshot({ instance, snapshot: `rollout-${id}` }),
-      labels: { [rolloutSnapshotLabel]: metadata.name },
-    },
-    spec: {
-      of: { kind: 'Instance', name: instance },
-      description: `Before a rollout of InstanceSet ${metadata.name}`,
-    },
+export function buildSnapshot({ set, nowMs }: Situation, { id }: Rollout, name: string): Snapshot {
+  const { name: owner, namespace = '' } = set.metadata;
+  const spec = {
+    description: `Before a rollout of InstanceSet ${owner}`,
+    ...(set.spec.updateStrategy?.withVolumes === true && { withVolumes: true }),
   };
+  return buildCapture({ purpose: 'rollout', id, owner, namespace, nowMs, spec }, { kind: 'Instance', name });
 }
 
 export function findSnapshot(
@@ -129,7 +119,7 @@ export function findSnapshot(
   rollout: Rollout,
   instance: string,
 ): Snapshot | undefined {
-  const { name } = buildSnapshot(set, rollout, instance).metadata;
+  const name = nameCapture({ purpose: 'rollout', id: rollout.id }, { kind: 'Instance', name: instance });
   // Checks the label, because a user can create a snapshot with this name but cannot set the label.
   return listSnapshots(instance).find(
     ({ metadata }) => metadata.name === name && metadata.labels?.[rolloutSnapshotLabel] === set.metadata.name,

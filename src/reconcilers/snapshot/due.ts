@@ -1,3 +1,4 @@
+import { buildCapture } from '../../api/capture/build-capture.ts';
 import { findCondition, isTrue } from '../../api/conditions.ts';
 import { cannotMoveReason } from '../../api/placement/move.ts';
 import { addDuration } from '../../api/formats/duration.ts';
@@ -6,7 +7,6 @@ import type { Instance } from '../../api/generated/instance.ts';
 import { snapshots, storageVolumes } from '../../api/generated/resources.ts';
 import type { Snapshot } from '../../api/generated/snapshot.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
-import { nameSnapshotOf } from '../../api/storage/snapshot-names.ts';
 import { parseInstanceSchedule } from '../../api/formats/schedule.ts';
 
 const minuteMs = 60_000;
@@ -40,15 +40,11 @@ export function buildScheduled(source: Scheduled, dueMs: number): Snapshot {
     .slice(0, dueMs % minuteMs === 0 ? 16 : 19)
     .replaceAll(/[-:]/g, '')
     .replace('T', '-');
-  return {
-    apiVersion: snapshots.apiVersion,
-    kind: snapshots.kind,
-    metadata: { namespace, name: nameSnapshotOf(of, `auto-${stamp}`) },
-    spec: {
-      of,
-      ...(endMs === undefined ? {} : { expiresAt: formatTimestamp(endMs) }),
-    },
+  const wanted = {
+    ...(endMs !== undefined && { expiresAt: formatTimestamp(endMs) }),
+    ...(!isVolume(source) && source.spec.snapshots?.withVolumes === true && { withVolumes: true }),
   };
+  return buildCapture({ purpose: 'schedule', id: stamp, namespace, nowMs: dueMs, spec: wanted }, of);
 }
 
 function isWorthKeeping(source: Scheduled): boolean {

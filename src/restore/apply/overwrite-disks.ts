@@ -9,7 +9,7 @@ import { images, instances, operations, profiles, snapshots } from '../../api/ge
 import type { Snapshot, SnapshotOf } from '../../api/generated/snapshot.ts';
 import { shouldRun } from '../../api/instance/should-run.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
-import { buildOperation, referToTarget } from '../../api/operation.ts';
+import { buildOperation, referToTarget, type OperationRequest } from '../../api/operation.ts';
 import { readDiskID } from '../../api/storage/disk-requests.ts';
 import { nameSnapshotOf } from '../../api/storage/snapshot-names.ts';
 import { nameSource } from '../../api/storage/snapshot-source.ts';
@@ -72,13 +72,7 @@ export async function overwriteDisks(job: Job, source: Source, plan: RestorePlan
   await job.report('stopping what is overwritten', { restored: entries });
   const stopped: Instance[] = [];
   for (const instance of await readAffected(job, plan)) stopped.push(await keepStopped(job, instance));
-  for (const { subject } of staged) {
-    const of = referToTarget(subject);
-    await job.report(`taking a snapshot of ${nameSource(of)}`);
-    const annotations = isInstance(subject) ? { [formerSpecAnnotation]: JSON.stringify(subject.spec) } : {};
-    const description = `before the restore of backup ${job.restore.spec.backup}`;
-    await takeSnapshot(job, nameFormerSnapshot(job, of), annotations, { of, description });
-  }
+  for (const { subject } of staged) await keepFormerDisk(job, subject, `backup ${job.restore.spec.backup}`);
   for (const { subject, image } of staged) {
     const of = referToTarget(subject);
     await job.report(`overwriting ${nameSource(of)}`);
@@ -91,6 +85,17 @@ export async function overwriteDisks(job: Job, source: Source, plan: RestorePlan
     await remove(job.own, snapshots, snapshot);
     await releaseImage(job, image);
   }
+}
+
+/** Takes the Snapshot from which `revertDisk` undoes the restore. Nothing may be running with the disk. */
+export async function keepFormerDisk(job: Job, subject: Subject, source: string): Promise<Snapshot> {
+  const of = referToTarget(subject);
+  await job.report(`taking a snapshot of ${nameSource(of)}`);
+  const annotations = isInstance(subject) ? { [formerSpecAnnotation]: JSON.stringify(subject.spec) } : {};
+  return takeSnapshot(job, nameFormerSnapshot(job, of), annotations, {
+    of,
+    description: `before the restore of ${source}`,
+  });
 }
 
 async function readAffected(job: Job, plan: RestorePlan): Promise<readonly Instance[]> {
@@ -184,9 +189,10 @@ export async function restoreSnapshot(
   client: Client,
   subject: Subject,
   snapshot: string,
+  options: Pick<OperationRequest, 'withSettings' | 'withVolumes'> = {},
 ): Promise<void> {
   const metadata = { name: `restore-${randomBytes(4).toString('hex')}`, namespace: client.namespace };
-  const wanted = { ...buildOperation(subject, { action: 'Restore', snapshot }), metadata };
+  const wanted = { ...buildOperation(subject, { action: 'Restore', snapshot, ...options }), metadata };
   const operation = await createMarked(job, operations, wanted, client);
   const { status } = await waitFor(job.own, operations, operation, isRestoreFinished);
   await remove(job.own, operations, operation);

@@ -140,6 +140,7 @@ async function recreateSnapshot({ own }: Job, subject: Subject, kept: Kept): Pro
     },
     spec: {
       ...plain.spec,
+      capture: kept.capture,
       renamedFrom: {
         name: kept.storedName,
         uid: kept.storedUID,

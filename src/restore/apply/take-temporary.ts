@@ -1,23 +1,29 @@
 import { randomBytes } from 'node:crypto';
 import { apiError } from '../../api/api-error.ts';
+import { buildCapture } from '../../api/capture/build-capture.ts';
+import { evaluateCapture } from '../../api/capture/evaluate-capture.ts';
 import { findCondition } from '../../api/conditions.ts';
-import { formatTimestamp } from '../../api/formats/timestamp.ts';
 import { snapshots } from '../../api/generated/resources.ts';
 import type { Snapshot, SnapshotOf } from '../../api/generated/snapshot.ts';
-import { exportedAnnotation } from '../../api/storage/snapshot-content.ts';
-import { nameSnapshotOf } from '../../api/storage/snapshot-names.ts';
 import { systemClock } from '../../base/clock.ts';
-import { describeState, isReady, temporaryMs, waitUntil } from '../client.ts';
+import { describeState, isReady, waitUntil } from '../client.ts';
 import { createMarked, ignoreCancellation, listTouched, remove, type Job } from '../restore-job.ts';
 
 /** Takes the snapshot from which a disk in use is read. */
-export async function takeTemporary(job: Job, of: SnapshotOf): Promise<Snapshot> {
-  const { apiVersion, kind } = snapshots;
-  const name = nameSnapshotOf(of, `export-${randomBytes(3).toString('hex')}`);
-  const metadata = { name, namespace: job.user.namespace, annotations: { [exportedAnnotation]: 'true' } };
-  const spec = { of, expiresAt: formatTimestamp(systemClock.now() + temporaryMs) };
-  const snapshot = await createMarked(job, snapshots, { apiVersion, kind, metadata, spec });
-  return waitUntil(job.user, snapshots, snapshot, (seen) => {
+export async function takeTemporary(job: Job, of: SnapshotOf, withVolumes = false): Promise<Snapshot> {
+  const request = {
+    purpose: 'export',
+    id: randomBytes(3).toString('hex'),
+    namespace: job.user.namespace,
+  } as const;
+  const wanted = buildCapture(
+    { ...request, nowMs: systemClock.now(), spec: withVolumes ? { withVolumes } : {} },
+    of,
+  );
+  return waitUntil(job.user, snapshots, await createMarked(job, snapshots, wanted), (seen) => {
+    const state = evaluateCapture([seen]);
+    if ('message' in state)
+      throw apiError('Conflict', `cannot use the snapshot of ${of.name}: ${state.message}`);
     if (findCondition(seen.status, 'Ready')?.reason === 'MemberOffline')
       throw apiError('ServiceUnavailable', describeState(seen));
     return isReady(seen);

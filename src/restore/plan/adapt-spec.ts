@@ -126,7 +126,11 @@ export function isolateSpec(original: Instance, profiles: readonly Profile[]): I
       : { readiness: { command: drillCommand }, backup: { drillCommand } }),
     hardwareVersion,
     guestOS,
-    boot: { restartPolicy: whole.boot?.restartPolicy, firmware: whole.boot?.firmware },
+    boot: {
+      restartPolicy: whole.boot?.restartPolicy,
+      firmware: whole.boot?.firmware,
+      after: original.spec.boot?.after,
+    },
     profiles: [],
     running: true,
     healing: 'never',

@@ -6,10 +6,13 @@ import {
   specForImport,
   volumeSpecForImport,
   type ExportIndex,
+  type ExportedVolume,
+  renameVolumes,
 } from '../../api/formats/export-index.ts';
 import type { InstanceSpec } from '../../api/generated/instance.ts';
 import { instances, snapshots, storageVolumes, storagePools } from '../../api/generated/resources.ts';
 import type { Snapshot, SnapshotOf } from '../../api/generated/snapshot.ts';
+import type { StorageVolume } from '../../api/generated/storage-volume.ts';
 import { withoutHistory } from '../../api/instance/without-history.ts';
 import { buildNewVolume } from '../../api/storage/new-volume.ts';
 import { systemClock } from '../../base/clock.ts';
@@ -43,6 +46,8 @@ export interface ImportPlan {
   readonly member: string | undefined;
   /** The snapshots, by the name of their entry in the export. They do not refer to their Images yet. */
   readonly snapshots: ReadonlyMap<string, Snapshot>;
+  /** The instance's volumes, in the order of the index. */
+  readonly volumes: readonly StorageVolume[];
   /** Messages for the user about what differs from the file. */
   readonly notes: readonly string[];
 }
@@ -51,8 +56,12 @@ export interface ImportPlan {
 export async function planImport(
   client: Client,
   order: ImportOrder,
-  index: ExportIndex,
+  given: ExportIndex,
 ): Promise<ImportPlan> {
+  const renamed =
+    given.instance && renameVolumes(given.instance, given.volumes ?? [], order.name ?? given.instance.name);
+  const index =
+    given.instance && renamed ? { ...given, instance: { ...given.instance, spec: renamed.spec } } : given;
   const drafted = await (order.kind === 'Instance' ? draftInstance : draftVolume)(client, order, index);
   const { subject } = drafted;
   const admitted = await tryCreate(client, findResource(subject), withImage(subject, 'import'));
@@ -60,7 +69,11 @@ export async function planImport(
   const planned = index.snapshots.map((one) => {
     const { expiresAt, note } = fitExpiry(one.name, one.expiresAt, systemClock.now());
     if (note !== undefined) notes.push(note);
-    return [snapshotEntry(one.name), buildSnapshot(subject, { ...one, expiresAt })] as const;
+    const snapshot = buildSnapshot(subject, { ...one, expiresAt });
+    return [
+      snapshotEntry(one.name),
+      { ...snapshot, spec: { ...snapshot.spec, capture: one.capture } },
+    ] as const;
   });
   // Ignore `AlreadyExists`: the snapshots of a deleted object with this name may be gone by the end of the upload.
   for (const [, first] of planned.slice(0, 1))
@@ -72,6 +85,7 @@ export async function planImport(
     index,
     subject: withHardwareOf(admitted, subject),
     snapshots: new Map(planned),
+    volumes: await draftVolumes(client, order, renamed?.volumes ?? []),
     notes,
   };
 }
@@ -149,6 +163,30 @@ async function draftVolume(client: Client, order: ImportOrder, { volume }: Expor
   if (typeof subject === 'string') throw apiError('AlreadyExists', subject);
   const metadata = { ...subject.metadata, ...carryMarks(volume) };
   return { subject: { ...subject, metadata }, member, notes: [] };
+}
+
+async function draftVolumes(
+  client: Client,
+  order: ImportOrder,
+  exported: readonly ExportedVolume[],
+): Promise<readonly StorageVolume[]> {
+  const { apiVersion, kind } = storageVolumes;
+  const volumes = exported.map(({ name, spec, ...marks }) => ({
+    apiVersion,
+    kind,
+    metadata: { name, namespace: client.namespace, ...carryMarks(marks) },
+    spec: { ...volumeSpecForImport(spec), pool: order.pool ?? spec.pool },
+  }));
+  for (const volume of volumes) {
+    const { name } = volume.metadata;
+    if ((await read(client, storageVolumes, name)) !== undefined)
+      throw apiError(
+        'AlreadyExists',
+        `volume "${name}" already exists; import the instance under another name`,
+      );
+    await tryCreate(client, storageVolumes, volume);
+  }
+  return volumes;
 }
 
 export async function requireFreeName(client: Client, name: string): Promise<void> {

@@ -12,6 +12,7 @@ import {
   profiles,
 } from '../../api/generated/resources.ts';
 import { cloudInitIdAnnotation } from '../../api/instance/adoption.ts';
+import { listBootDependencies } from '../../api/instance/boot-dependencies.ts';
 import { findClaim, isFinalClaim } from '../../api/instance/claim.ts';
 import { findDefaultHwaddr } from '../../api/instance/device-names.ts';
 import { expandPresent } from '../../api/instance/expand-instance.ts';
@@ -23,6 +24,7 @@ import { withOwnHardware } from '../../api/instance/machines.ts';
 import { withoutHistory } from '../../api/instance/without-history.ts';
 import type { KubernetesObject, ObjectMeta } from '../../api/meta.ts';
 import { keyOf, type Resource } from '../../api/resource.ts';
+import { findSubvolumeLoss } from '../../api/storage/subvolume-loss.ts';
 import { findObject, selectKind } from '../kinds.ts';
 import {
   changeDevices,
@@ -86,9 +88,12 @@ export function planInstance(
       [hwaddrsAnnotation]: JSON.stringify(Object.fromEntries(hwaddrs)),
     };
   const object = { apiVersion: original.apiVersion, kind: original.kind, metadata, spec };
-  const notes = [...adapted.notes, ...placed.notes, ...noteOwner(facts, original, name)].map(
-    (note) => `instance ${name}: ${note}`,
-  );
+  const notes = [
+    ...adapted.notes,
+    ...placed.notes,
+    ...noteOwner(facts, original, name),
+    ...noteSubvolumes(facts, original, pool),
+  ].map((note) => `instance ${name}: ${note}`);
   return { object, original, item: findItem(facts, original), existing, pool, member, notes };
 }
 
@@ -101,8 +106,8 @@ function adaptIdentity(facts: Facts, original: Instance, name: string, getProfil
     );
     if (spec.boot?.after === undefined) return { spec, notes };
     // An instance would wait forever for a dependency that is not restored with it.
-    const restored = selectKind(facts.contents.objects, instances).map(({ metadata }) => metadata.name);
-    const after = spec.boot.after.filter((one) => restored.includes(one));
+    const restored = selectKind(facts.contents.objects, instances).filter((one) => findItem(facts, one));
+    const after = listBootDependencies(original, restored).map(({ metadata }) => metadata.name);
     return { spec: { ...spec, boot: { ...spec.boot, after } }, notes };
   }
   const spec = withOwnHardware(withoutHistory(original.spec));
@@ -142,6 +147,13 @@ function chooseHwaddrs(
       .map(([device]) => [device, findDefaultHwaddr(metadata, device)] as const)
       .filter((entry) => !isTaken(entry)),
   );
+}
+
+function noteSubvolumes({ contents, pools }: Facts, original: Instance, to: string): readonly string[] {
+  const getProfile: GetProfile = (name) => findObject(contents.objects, profiles, name);
+  const getPool = (name: string | undefined) => pools.find(({ metadata }) => metadata.name === name);
+  const loss = findSubvolumeLoss(getPool(findRootPool(original.spec, getProfile)), getPool(to));
+  return loss !== undefined && expandPresent(original, getProfile).security?.nesting === true ? [loss] : [];
 }
 
 function noteOwner(

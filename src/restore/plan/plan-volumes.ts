@@ -1,4 +1,5 @@
 import { isInGroups } from '../../api/access/restriction.ts';
+import { isDrillNamespace } from '../../api/cluster/drill.ts';
 import { findCondition } from '../../api/conditions.ts';
 import { volumeSpecForImport } from '../../api/formats/export-index.ts';
 import { instances, profiles, restrictions, storageVolumes } from '../../api/generated/resources.ts';
@@ -29,7 +30,8 @@ export class VolumePlanner {
 
   /** Plans the volumes of an instance. Returns the member that has them, which is `member` if that is given. */
   planAttached(instance: string, volumes: readonly string[], member: string | undefined): string | undefined {
-    const { keepVolumes = false } = this.#facts.request;
+    // A drill restores an instance's dependencies first, and they may share a volume with it.
+    const { keepVolumes = isDrillNamespace(this.#facts.namespace) } = this.#facts.request;
     const kept = volumes.filter(
       (name) => keepVolumes && !this.names.has(name) && this.#find(name) !== undefined,
     );

@@ -6,6 +6,7 @@ import {
   maxIndexBytes,
   maxSnapshots,
   parseIndex,
+  volumeEntry,
 } from '../../api/formats/export-index.ts';
 import type { Image } from '../../api/generated/image.ts';
 import { importerOf } from '../../api/image/image-source.ts';
@@ -50,7 +51,15 @@ export async function receiveExport(job: Job, order: ImportOrder, upload: Upload
   // The API chooses and checks the pool, as for any new object.
   const disk = { pool: '', member: plan.member, staged: { image, snapshots } };
   const empty = { first: [], images: [], volumes: [], instances: [], last: [], notes };
-  if (isInstance(subject)) return { ...empty, instances: [{ ...disk, object: subject, original: subject }] };
+  const member = plan.member ?? importerOf(image);
+  const volumes = plan.volumes.map((original, position) => ({
+    ...disk,
+    original,
+    object: { ...original, spec: { ...original.spec, member } },
+    staged: { image: imageOf(volumeEntry(position)), snapshots: [] },
+  }));
+  if (isInstance(subject))
+    return { ...empty, volumes, instances: [{ ...disk, object: subject, original: subject }] };
   // A volume without a member would wait for an instance to use it, so it is pinned to the member that has the Image.
   const object = { ...subject, spec: { ...subject.spec, member: subject.spec.member ?? importerOf(image) } };
   return { ...empty, volumes: [{ ...disk, object, original: subject }] };
@@ -68,7 +77,7 @@ async function receiveArchive(job: Job, order: ImportOrder, upload: Upload): Pro
   for await (const entry of readEntries(createByteReader(upload.content[Symbol.asyncIterator]()))) {
     const { name, type } = entry;
     if (type === 'directory') continue;
-    if (type !== 'file' || !/^backup\/(disk|index\.json|snapshots\/[^/]+)$/.test(name))
+    if (type !== 'file' || !/^backup\/(disk|index\.json|(snapshots|volumes)\/[^/]+)$/.test(name))
       throw new Error(
         `it is not a Muster export: it has ${showName(name)}; "muster import" converts other formats`,
       );

@@ -1,4 +1,5 @@
-import { instances } from '../../../src/api/generated/resources.ts';
+import { listVolumeParts } from '../../../src/api/capture/with-volumes.ts';
+import { instances, snapshots, storageVolumes } from '../../../src/api/generated/resources.ts';
 import { defineAction } from '../history/action.ts';
 import { pickAny } from '../history/model.ts';
 
@@ -13,5 +14,10 @@ export const restore = defineAction({
     const flags = /[02468]$/.test(snapshot) ? ' --with-settings' : '';
     const command = await run.muster(`restore ${instance} ${snapshot}${flags}`);
     run.recording.losses.push({ resource: instances, name: instance, command, to });
+    const taken = run.observer
+      .listChanges(snapshots)
+      .findLast(({ name, after }) => name === `${instance}.${snapshot}` && after);
+    for (const { name } of listVolumeParts(taken?.after))
+      run.recording.losses.push({ resource: storageVolumes, name, command, to });
   },
 });

@@ -7,13 +7,15 @@ export const takeSnapshot = defineAction({
   isAlways: true,
   choose(random, model) {
     const chosen = model.pickInstance(random);
-    if (chosen !== undefined) model.snapshots.push({ ...chosen, snapshot: model.invent('s') });
+    if (chosen !== undefined)
+      model.snapshots.push({ ...chosen, snapshot: model.invent(random.pick(['s', 'whole'])) });
     return chosen && model.snapshots.at(-1);
   },
   async perform({ instance, snapshot }, run) {
     const taken = { startMs: performance.now(), endMs: Infinity };
     run.recording.snapshots.set(snapshot, taken);
-    const { outcome, endMs } = await run.muster(`snapshot ${instance} ${snapshot}`, {
+    const flags = snapshot.startsWith('whole') ? ' --with-volumes' : '';
+    const { outcome, endMs } = await run.muster(`snapshot ${instance} ${snapshot}${flags}`, {
       resource: snapshots,
       name: `${instance}.${snapshot}`,
       isDone: (one) => isTrue(one?.status, 'Ready'),

@@ -3,6 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import * as kinds from '../../../src/api/generated/resources.ts';
 import { nameDiskOf } from '../../../src/api/storage/disk-names.ts';
 import { grant } from '../actions/grant.ts';
+import { checkCaptures } from '../checks/check-captures.ts';
 import { checkCauses } from '../checks/check-causes.ts';
 import { checkLeftovers } from '../checks/check-leftovers.ts';
 import { listPoolEntries, readRecords, readAllRecords } from '../record/read-pools.ts';
@@ -22,6 +23,7 @@ export async function finishRun(run: Run, steps: Promise<unknown>): Promise<void
   }
   const isAtRest = recording.violations.length === 0 && (await converge(run, true));
   run.killCommands();
+  for (const message of checkCaptures(world)) run.report(8, 'torn copy', message);
   if (!isAtRest) return;
   await run.accessDisks(false);
   readInPools(run);

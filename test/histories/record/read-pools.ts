@@ -30,3 +30,9 @@ export function readRecords({ directory }: PoolEntry): readonly string[] {
 export function readAllRecords(world: World): ReadonlySet<string> {
   return new Set(listPoolEntries(world).flatMap(readRecords));
 }
+
+/** Returns the log of each disk and snapshot that the member can reach, by its name in the pool. */
+export function readLogs(world: World, member: string): ReadonlyMap<string, string> {
+  const own = listPoolEntries(world).filter((entry) => [member, 'shared'].includes(entry.member));
+  return new Map(own.map((entry) => [entry.name, readRecords(entry).join(' ')]));
+}

@@ -58,6 +58,7 @@ export function append(
   const directory = guest?.machine.kernel.listMounts(guest.spec).get(at);
   if (directory === undefined || (volume !== undefined && !directory.includes(volumeIdOf(volume))))
     return undefined;
+  if (guest?.machine.kernel.isFrozen(guest.spec) === true) return undefined;
   return guest?.machine.kernel.append(directory, line);
 }
 

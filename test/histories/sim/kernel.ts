@@ -11,8 +11,11 @@ import type { NetworkDriver } from '../../../src/hostagent/network/driver.ts';
 import type { NetworkPolicies } from '../../../src/hostagent/network/policies.ts';
 import { createSimHost } from '../../../src/hostagent/sim/create-sim-host.ts';
 import type { SimHost, SimStore } from '../../../src/hostagent/sim/sim-state.ts';
+import { nameSnapshot } from '../../../src/hostagent/storage/content/tree-entries.ts';
 import type { StorageDriver, StorageStep } from '../../../src/hostagent/storage/driver.ts';
+import type { Writers } from '../../../src/hostagent/storage/driver.ts';
 import { volumesDirectory } from '../../../src/hostagent/storage/pool-files.ts';
+import { grantedPath } from '../scene.ts';
 import { logFile } from '../world.ts';
 import type { Daemon } from './daemon.ts';
 import type { Machine, Site } from './machine.ts';
@@ -31,6 +34,8 @@ export class Kernel {
   /** The ACLs and forwards in force, by network. */
   readonly policies = new Map<string, NetworkPolicies | undefined>();
   isPoolFull = false;
+  /** A freeze ends with the daemon that asked for it. */
+  readonly #freezes = new Set<{ readonly name: string; readonly daemon: Daemon }>();
   readonly #machine: Machine;
   readonly #site: Site;
   readonly #store: SimStore = { host: this.state, change: (change) => Promise.try(change, this.state) };
@@ -61,6 +66,10 @@ export class Kernel {
 
   listRunning(): readonly InstanceSpec[] {
     return [...this.state.instances.values()].flatMap(({ running }) => running ?? []);
+  }
+
+  isFrozen({ name }: InstanceSpec): boolean {
+    return this.#freezes.values().some((one) => one.name === name && one.daemon === this.#machine.daemon);
   }
 
   /** Returns the directory that a running instance has at each mount point. */
@@ -108,6 +117,15 @@ export class Kernel {
         if (step.action === 'start' || step.action === 'plug') this.#site.onGuestChange();
         await systemClock.sleep(this.#drawMs(20));
       },
+      whileStill: async (name, maxMs, work) => {
+        const freeze = { name, daemon };
+        this.#freezes.add(freeze);
+        using stack = new DisposableStack();
+        stack.defer(() => void this.#freezes.delete(freeze));
+        stack.defer(daemon.after(maxMs, () => this.#freezes.delete(freeze)));
+        await work();
+        return this.#freezes.has(freeze);
+      },
       watchExits: (onExit, signal) =>
         instances.watchExits((name) => daemon.after(1, () => onExit(name)), signal),
     };
@@ -128,7 +146,7 @@ export class Kernel {
         await systemClock.sleep(this.#drawMs(filling.has(step.action) ? 4_000 : 100), signal);
         if (filling.has(step.action)) requireSpace();
         this.#requireUnused(pool.source, step.action, findReplaced(step, driver.name === 'ceph'));
-        await driver.apply(pool, step, signal, report);
+        await driver.apply(pool, this.#watchCapture(step), signal, report);
         await systemClock.sleep(this.#drawMs(50));
       },
       receive: async (pool, reception, signal, report) => {
@@ -139,6 +157,26 @@ export class Kernel {
         await systemClock.sleep(this.#drawMs(2_000), signal);
       },
     };
+  }
+
+  /** Guests write before each disk is taken, so a missing freeze always shows. A few copies outlast the freeze. */
+  #watchCapture(step: StorageStep): StorageStep {
+    if (step.action !== 'createSnapshot' || step.writers === undefined) return step;
+    const { writers } = step;
+    const pause: Writers['pause'] = (fix, how) =>
+      writers.pause(async () => {
+        await systemClock.sleep(this.#site.random.next() < 0.01 ? 100_000 : this.#drawMs(200));
+        this.#writeInOrder();
+        await fix();
+        this.#site.onCapture(this.#machine.name, nameSnapshot(step));
+      }, how);
+    return { ...step, writers: { ...writers, pause } };
+  }
+
+  #writeInOrder(): void {
+    for (const guest of this.listRunning().filter((one) => !this.isFrozen(one)))
+      for (const [at, directory] of this.listMounts(guest))
+        if (at !== grantedPath) this.append(directory, `at ${performance.now()}\n`);
   }
 
   #requireUnused(source: string, action: string, volume: string | undefined): void {

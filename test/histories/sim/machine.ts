@@ -27,6 +27,8 @@ export interface Site {
   readonly logger: Logger;
   /** Called when an instance has started, or got a device. */
   readonly onGuestChange: () => void;
+  /** Called at the moment at which the content of a snapshot is fixed. */
+  readonly onCapture: (member: string, entry: string) => void;
   /** Called when the agent does something to a disk that would corrupt it on a real host. */
   readonly onMisuse: (what: string) => void;
 }

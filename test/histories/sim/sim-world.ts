@@ -23,6 +23,7 @@ import type { ClusterApi } from '../../../src/runtime/cluster-api.ts';
 import { createClusterApi } from '../../../src/runtime/create-cluster-api.ts';
 import type { Random } from '../../proof/random.ts';
 import { observed, Observer } from '../record/observer.ts';
+import { readLogs } from '../record/read-pools.ts';
 import { members, type CommandResult, type Guest, type Mount, type World } from '../world.ts';
 import { createMembers } from './create-members.ts';
 import * as guests from './guests.ts';
@@ -42,6 +43,7 @@ export class SimWorld implements World {
   readonly sharedPool = 'shared';
   readonly gitUrl = 'https://git.invalid/shop.git';
   readonly levels = new Map<string, number>();
+  readonly captures = new Map<string, ReadonlyMap<string, string>>();
   readonly bounds = { convergeMs: 8 * 60_000, quietMs: 45_000 };
   /** A digest of the time and the keys of each commit. */
   readonly trace = createHash('sha256');
@@ -73,6 +75,7 @@ export class SimWorld implements World {
         fetch: ({ known }: { known: string | undefined }, signal: AbortSignal) => this.#fetch(known, signal),
       },
       onGuestChange: () => guests.findDoubles(this.#machines).forEach((message) => this.harm(2, message)),
+      onCapture: (member: string, entry: string) => this.captures.set(entry, readLogs(this, member)),
       onMisuse: (message: string) => this.harm(2, message),
     };
     this.#machines = members.map((name) => new Machine(name, site));

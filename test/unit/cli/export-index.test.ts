@@ -7,7 +7,7 @@ describe('cli/export/export-index', () => {
     const instance = { name: 'web', spec: { image: 'busybox' } };
     const index = buildIndex({ createdAt: '2026-01-01T00:00:00Z', instance, disk, snapshots: [] });
     assert.deepEqual(parseIndex(JSON.stringify(index)), index);
-    assert.throws(() => parseIndex('{"format":"muster-export/2"}'), /"muster-export\/2".*"muster-export\/1"/);
+    assert.throws(() => parseIndex('{"format":"muster-export/3"}'), /"muster-export\/3".*"muster-export\/1"/);
   });
 
   it('refuses an index that lacks a part', () => {

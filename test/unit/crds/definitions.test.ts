@@ -81,7 +81,8 @@ describe('crds', () => {
             `${kind.kind}List`,
           ],
         );
-        assert.equal(kind.columns.at(-1)?.name, 'Age');
+        // A column that is added after a release has to come last.
+        assert.equal(kind.columns.at(kind.kind === 'Snapshot' ? -2 : -1)?.name, 'Age');
         assert.equal(kind.shortNames.length, 1);
       });
 

@@ -17,6 +17,23 @@ const harmless: Readonly<Record<string, string>> = {
   'Cluster.spec.upgradeHold': 'it only ends a hold, which needs a leader of this release',
   'Cluster.status.upgradeHold': 'clients compare it with the Members',
   'Member.status.featureLevels.since': 'the previous release removes it',
+  ...Object.fromEntries(
+    [
+      ...[
+        'Snapshot.spec',
+        'Snapshot.status',
+        'Instance.status.standby.copy',
+        'Transfer.status',
+        'Replicator.status',
+      ],
+      ...['TrashItem.spec.snapshots.*', 'RestorePoint.spec.items.*'],
+    ].map((owner) => [`${owner}.capture`, 'it only describes a copy']),
+  ),
+  'Member.status.shutdown.armedLinks': 'it only adds a warning',
+  'Instance.status.standby.copy.shutdown': 'the previous release treats the copy like any other',
+  'Instance.status.standby.next.shutdown': 'the previous release treats the copy like any other',
+  'Instance.spec.snapshots.freezeSeconds': 'it is the remedy for a refusal that only this release makes',
+  'Profile.spec.snapshots.freezeSeconds': 'it is the remedy for a refusal that only this release makes',
 };
 
 /** Such as `Instance.spec.devices.*.type=nic`. */

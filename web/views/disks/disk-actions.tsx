@@ -14,6 +14,7 @@ import { linkTo, type Query } from '../../model/links.ts';
 import type { Action, Maker } from '../../objects/view.ts';
 import { ask, type Answers } from '../../widgets/ask.tsx';
 import { whyRestricted } from '../../api/limits.ts';
+import { promptForVolumes, readWithVolumes } from '../storage/volumes-prompt.ts';
 
 type Subjects = Resource<Instance | StorageVolume>;
 
@@ -24,22 +25,25 @@ export const exportAction: Action<Instance | StorageVolume> = {
   icon: Download,
   right: { verb: 'get', resource: snapshots, subresource: 'content' },
   whyNot: (object) => whyRestricted(object, 'backups'),
-  run: ([{ kind, metadata }]) =>
+  run([source]) {
+    const { kind, metadata } = source;
     ask({
       title: `Export ${metadata.name}`,
       text: 'Downloads the configuration, disk and snapshots as one file. The download starts once a snapshot is taken.',
+      prompts: promptForVolumes(source),
       confirm: 'Export',
-      run() {
+      run({ values: { disks } }) {
         const path =
           kind === instances.kind
             ? resourcePath(instances, metadata)
             : resourcePath(storageVolumes, metadata);
         Object.assign(document.createElement('a'), {
-          href: `${path}/export`,
+          href: withQuery(`${path}/export`, { volumes: readWithVolumes(disks)?.toString() }),
           download: `${metadata.name}.tar`,
         }).click();
       },
-    }),
+    });
+  },
 };
 
 async function importFile(

@@ -1,3 +1,4 @@
+import { describeCapture } from '../../../src/api/capture/consistency.ts';
 import { instanceProfiles, instanceType } from '../../../src/api/defaults.ts';
 import type { Instance } from '../../../src/api/generated/instance.ts';
 import { images, members } from '../../../src/api/generated/resources.ts';
@@ -39,6 +40,7 @@ export function InstanceCards({ instance }: { readonly instance: Instance }) {
               standby && (
                 <>
                   on {standby.member} <Ago at={standby.copy?.at} />
+                  {standby.copy && ` (${describeCapture(standby.copy.capture)})`}
                 </>
               ),
             ],

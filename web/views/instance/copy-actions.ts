@@ -25,6 +25,7 @@ import type { Action } from '../../objects/view.ts';
 import { ask } from '../../widgets/ask.tsx';
 import type { Operation } from '../../../src/api/generated/operation.ts';
 import { buildOperation, type OperationRequest } from '../../../src/api/operation.ts';
+import { promptForVolumes, readWithVolumes } from '../storage/volumes-prompt.ts';
 
 /** The API accepts any name, and waits for that object to appear. If the user may not list the kind, the name is not checked. */
 function requireKnown(resource: AnyResource, name: string): void {
@@ -67,11 +68,19 @@ export function askForCopy(instance: Instance, snapshot?: string): void {
   const source = instance.metadata.name;
   ask({
     title: `Copy ${source}`,
-    text: 'Copies the configuration and the root disk. The copy is not started.',
-    prompts: [{ name: 'name', label: 'New instance name', initial: `${source}-copy` }],
+    text: 'Copies the configuration and the root disk. The copy shares the volumes that are not copied, and is not started.',
+    prompts: [
+      { name: 'name', label: 'New instance name', initial: `${source}-copy` },
+      ...promptForVolumes(instance),
+    ],
     confirm: 'Copy',
-    run: ({ values: { name }, showProgress }) =>
-      createFrom(instance, { action: 'Copy', snapshot, to: { name } }, instances, showProgress),
+    run: ({ values: { name, disks }, showProgress }) =>
+      createFrom(
+        instance,
+        { action: 'Copy', snapshot, to: { name }, withVolumes: readWithVolumes(disks) },
+        instances,
+        showProgress,
+      ),
   });
 }
 

@@ -1,3 +1,4 @@
+import { describeCapture } from '../../../src/api/capture/consistency.ts';
 import {
   countPointItems,
   findPointItem,
@@ -117,6 +118,10 @@ function describeSize({ missing, sizeBytes = 0 }: PointItem): string {
   return missing === true ? 'Missing' : humanizeBytes(sizeBytes);
 }
 
+function describeConsistency({ missing, capture }: PointItem): string {
+  return missing === true ? '' : describeCapture(capture);
+}
+
 function Backups({ existing }: { readonly existing: Target }) {
   const { items, isLoaded, refusal } = listObjects(restorePoints, existing.metadata.namespace);
   if (!isLoaded) return <Loading />;
@@ -129,6 +134,7 @@ function Backups({ existing }: { readonly existing: Target }) {
         link,
         <Ago at={point.spec.takenAt} />,
         describeSize(item),
+        describeConsistency(item),
         <RestoreButtons choice={{ point, item, existing }} />,
       ],
     ];
@@ -136,7 +142,7 @@ function Backups({ existing }: { readonly existing: Target }) {
   return (
     <Card title="Backups" more={<a href={linkToPage('backups')}>All backups</a>}>
       <SmallTable
-        heads={['Backup', 'Taken', 'Size', 'Actions']}
+        heads={['Backup', 'Taken', 'Size', 'Consistency', 'Actions']}
         rows={rows}
         empty={
           refusal ??
@@ -177,12 +183,13 @@ function Contents({ point }: { readonly point: RestorePoint }) {
         ),
         item.kind === 'Instance' ? 'Instance' : 'Volume',
         describeSize(item),
+        describeConsistency(item),
         <RestoreButtons choice={choice} />,
       ];
     });
   return (
     <Card title="Contents" isWide>
-      <SmallTable heads={['Name', 'Kind', 'Size', 'Actions']} rows={rows} />
+      <SmallTable heads={['Name', 'Kind', 'Size', 'Consistency', 'Actions']} rows={rows} />
     </Card>
   );
 }

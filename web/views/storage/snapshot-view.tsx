@@ -1,5 +1,6 @@
 import { Camera, Copy, History, Layers } from 'lucide';
 
+import { describeCapture } from '../../../src/api/capture/consistency.ts';
 import { isTrue } from '../../../src/api/conditions.ts';
 import { images, instances, operations, profiles, snapshots } from '../../../src/api/generated/resources.ts';
 import type { Snapshot } from '../../../src/api/generated/snapshot.ts';
@@ -34,6 +35,7 @@ import type { Instance } from '../../../src/api/generated/instance.ts';
 import type { StorageVolume } from '../../../src/api/generated/storage-volume.ts';
 import { buildOperation } from '../../../src/api/operation.ts';
 import { shouldRun } from '../../../src/api/instance/should-run.ts';
+import { promptForVolumes, readWithVolumes } from './volumes-prompt.ts';
 
 /** Returns the snapshots oldest first, without the one that exists only for a standby copy. */
 function listSnapshotsOf({ kind, metadata: { name, namespace } }: KubernetesObject): readonly Snapshot[] {
@@ -61,16 +63,21 @@ export const snapshotAction: Action<KubernetesObject> = {
       prompts: [
         { name: 'name', label: 'Name', initial: chooseName(listSnapshotsOf(source)) },
         { name: 'days', label: 'Expire after (days)', hint: 'Leave empty for no expiry.', isOptional: true },
+        ...promptForVolumes(source),
       ],
       confirm: 'Create',
-      async run({ values: { name, days } }) {
+      async run({ values: { name, days, disks } }) {
         if (!/^([1-9]\d{0,4})?$/.test(days))
           throw new Error(`“${days}” is not a valid number of days; enter a whole number such as 7`);
-        await takeSnapshot(source, name, days === '' ? undefined : Number(days));
+        await takeSnapshot(source, name, days === '' ? undefined : Number(days), readWithVolumes(disks));
         openObject(resourceOf(source), source, 'snapshots');
       },
     }),
 };
+
+function describeTaken({ status }: Snapshot): string {
+  return status?.takenAt === undefined ? '' : describeCapture(status.capture);
+}
 
 function whyNotTaken({ status }: Snapshot): string | undefined {
   return isTrue(status, 'Ready') ? undefined : 'The snapshot is not ready yet.';
@@ -140,6 +147,7 @@ export const snapshotView: View<Snapshot> = {
     fieldColumn('Source', 'spec.of.name', { key: 'of', width: 10 }),
     timeColumn('Taken', 'status.takenAt'),
     timeColumn('Expires', 'spec.expiresAt'),
+    { key: 'consistency', title: 'Consistency', text: describeTaken },
   ],
   actions: [
     {
@@ -175,11 +183,18 @@ function askForSchedule(source: KubernetesObject): void {
         initial: initialOf('expiry'),
         isOptional: true,
       },
+      ...promptForVolumes(source, valueAt(source, ['spec', 'snapshots', 'withVolumes']) === true),
     ],
     confirm: 'Save',
-    run: ({ values: { schedule, expiry } }) =>
+    run: ({ values: { schedule, expiry, disks } }) =>
       changeAll(resourceOf(source), [source], 'Saved the schedule.', () => ({
-        spec: { snapshots: { schedule: schedule || null, expiry: (schedule && expiry) || null } },
+        spec: {
+          snapshots: {
+            schedule: schedule || null,
+            expiry: (schedule && expiry) || null,
+            withVolumes: readWithVolumes(disks) ?? null,
+          },
+        },
       })),
   });
 }
@@ -208,7 +223,7 @@ function Snapshots({ source }: { readonly source: KubernetesObject }) {
   return (
     <Card title="Snapshots" more={buttons}>
       <SmallTable
-        heads={['Name', 'State', 'Taken', 'Expires', 'Actions']}
+        heads={['Name', 'State', 'Taken', 'Expires', 'Consistency', 'Actions']}
         rows={listSnapshotsOf(source)
           .toReversed()
           .map((one) => [
@@ -218,6 +233,7 @@ function Snapshots({ source }: { readonly source: KubernetesObject }) {
             </>,
             <Ago at={one.status?.takenAt} />,
             <Ago at={one.spec.expiresAt} />,
+            describeTaken(one),
             <Actions view={snapshotView} objects={[one]} isCompact />,
           ])}
         empty="No snapshots."

@@ -12,6 +12,7 @@ export function takeSnapshot(
   { kind, metadata }: KubernetesObject,
   snapshot: string,
   days?: number,
+  withVolumes?: true,
 ): Promise<Snapshot> {
   const { name, namespace = '' } = metadata;
   const of = { kind: kind === 'Instance' ? kind : 'StorageVolume', name } as const;
@@ -19,6 +20,7 @@ export function takeSnapshot(
     metadata: { namespace, name: nameSnapshotOf(of, snapshot) },
     spec: {
       of,
+      withVolumes,
       expiresAt: days === undefined ? undefined : formatTimestamp(Date.now() + days * dayMs),
     },
   });

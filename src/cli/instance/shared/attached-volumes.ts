@@ -1,6 +1,11 @@
+import { ignoreReasons } from '../../../api/api-error.ts';
+import { listVolumeParts } from '../../../api/capture/with-volumes.ts';
+import { describeMissingFeature, lacksFeature } from '../../../api/cluster/features.ts';
 import type { Instance } from '../../../api/generated/instance.ts';
-import { profiles } from '../../../api/generated/resources.ts';
+import { profiles, clusters } from '../../../api/generated/resources.ts';
+import type { Snapshot } from '../../../api/generated/snapshot.ts';
 import { expandPresent, type ExpandedInstance } from '../../../api/instance/expand-instance.ts';
+import { clusterName } from '../../../api/names.ts';
 import { plainLine } from '../../../base/plain-line.ts';
 import type { ClusterConnection } from '../../shared/cluster-connection.ts';
 import { listIfAllowed } from './require-existing.ts';
@@ -28,7 +33,25 @@ export async function reportVolumes(
   connection: ClusterConnection,
   instance: Instance,
   fate: string,
+  exceptIn?: Snapshot,
 ): Promise<void> {
-  for (const volume of describeVolumes(await readExpanded(connection, instance)))
+  const expanded = await readExpanded(connection, instance);
+  const included = new Set(listVolumeParts(exceptIn).map(({ name }) => name));
+  const devices = new Map([...expanded.devices].filter(([, { disk }]) => !included.has(disk?.volume ?? '')));
+  for (const volume of describeVolumes({ ...expanded, devices }))
     console.error(`note: volume ${plainLine(volume)} ${fate}`);
+}
+
+/** A member of the previous release would ignore the option. A user who may not read the Cluster relies on admission. */
+export async function requireWithVolumes(
+  { clusterApi, signal }: ClusterConnection,
+  command: string,
+): Promise<void> {
+  const cluster = await clusterApi
+    .get(clusters, { name: clusterName }, signal)
+    .catch(ignoreReasons('Forbidden'));
+  if (lacksFeature(cluster?.status, 'withVolumes'))
+    throw new Error(
+      `"muster ${command} --with-volumes" ${describeMissingFeature(cluster?.status, 'withVolumes')}`,
+    );
 }

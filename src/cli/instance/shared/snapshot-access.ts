@@ -1,3 +1,4 @@
+import { describeCapture } from '../../../api/capture/consistency.ts';
 import { findCondition, isTrue } from '../../../api/conditions.ts';
 import type { Instance } from '../../../api/generated/instance.ts';
 import { snapshots } from '../../../api/generated/resources.ts';
@@ -69,8 +70,13 @@ export function explainSnapshot({ status }: Snapshot): string {
 /** Formats the snapshot table of `lxc info`, or returns an empty string if there are none. */
 export function describeSnapshots(known: readonly Snapshot[]): string {
   if (known.length === 0) return '';
-  const rows = known.map((one) => [shortNameOf(one), describeTaken(one), one.spec.expiresAt ?? 'never']);
-  return `\nSnapshots:\n${formatTable(['NAME', 'TAKEN AT', 'EXPIRES AT'], rows)}\n`;
+  const rows = known.map((one) => [
+    shortNameOf(one),
+    describeTaken(one),
+    one.spec.expiresAt ?? 'never',
+    describeCapture(one.status?.capture),
+  ]);
+  return `\nSnapshots:\n${formatTable(['NAME', 'TAKEN AT', 'EXPIRES AT', 'CONSISTENCY'], rows)}\n`;
 }
 
 function describeTaken(snapshot: Snapshot): string {

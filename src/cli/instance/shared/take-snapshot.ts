@@ -1,3 +1,4 @@
+import { findFlaw } from '../../../api/capture/consistency.ts';
 import { addDuration } from '../../../api/formats/duration.ts';
 import { formatTimestamp } from '../../../api/formats/timestamp.ts';
 import { snapshots } from '../../../api/generated/resources.ts';
@@ -14,14 +15,27 @@ export interface SnapshotOrder {
   /** How long to keep the snapshot. The default is forever. */
   readonly expiry?: string | undefined;
   readonly stateful?: boolean | undefined;
+  readonly withVolumes?: boolean | undefined;
 }
 
 /** Creates a Snapshot, and waits until the snapshot has been taken. */
 export async function takeSnapshotOf(
   connection: Pick<ClusterConnection, 'clusterApi' | 'namespace' | 'signal'>,
-  { of, name, expiry, stateful }: SnapshotOrder,
+  { of, name, expiry, stateful, withVolumes }: SnapshotOrder,
 ): Promise<Snapshot> {
   const endMs = expiry === undefined ? undefined : addDuration(systemClock.now(), expiry);
-  const spec = { of, stateful, ...(endMs === undefined ? {} : { expiresAt: formatTimestamp(endMs) }) };
-  return waitForSnapshot(connection, await createObject(connection, snapshots, name, { spec }));
+  const spec = {
+    of,
+    stateful,
+    withVolumes,
+    ...(endMs === undefined ? {} : { expiresAt: formatTimestamp(endMs) }),
+  };
+  const taken = await waitForSnapshot(connection, await createObject(connection, snapshots, name, { spec }));
+  warnOfFlaw(taken);
+  return taken;
+}
+
+export function warnOfFlaw({ metadata, status }: Snapshot): void {
+  const flaw = findFlaw(status?.capture);
+  if (flaw !== undefined) console.error(`Warning: snapshot ${metadata.name}: ${flaw}`);
 }

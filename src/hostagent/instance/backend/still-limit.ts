@@ -4,11 +4,12 @@ import type { StorageVolume } from '../../../api/generated/storage-volume.ts';
 const filesStillMs = 30_000;
 export const diskStillMs = 2 * 3_600_000;
 
-/**
- * Returns how long writers may be paused for a copy. Block devices get longer: files copied at different times
- * are still usable, but blocks copied at different times are a corrupt file system.
- */
+/** Returns how long writers may be paused for one disk by default. A VM's disk file is copied entirely during the pause. */
 export function findStillLimitMs(copied: Instance | StorageVolume | undefined): number {
+  return isBlockDisk(copied) ? diskStillMs : filesStillMs;
+}
+
+export function isBlockDisk(copied: Instance | StorageVolume | undefined): boolean {
   const { type, contentType } = { type: undefined, contentType: undefined, ...copied?.spec };
-  return type === 'virtual-machine' || contentType === 'block' ? diskStillMs : filesStillMs;
+  return type === 'virtual-machine' || contentType === 'block';
 }

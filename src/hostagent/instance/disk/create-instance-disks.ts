@@ -291,8 +291,12 @@ export function createInstanceDisks({
     },
 
     takeSnapshots([on = '', ...alsoOn], request, work) {
-      jobs.ensure({ on, alsoOn, ...request }, (_report, signal) =>
-        work((pool, snapshot) => apply(pool, { action: 'createSnapshot', ...snapshot }, signal), signal),
+      return jobs.ensure({ on, alsoOn, ...request }, (_report, signal) =>
+        work(
+          (pool, snapshot, writers) =>
+            apply(pool, { action: 'createSnapshot', ...snapshot, writers }, signal),
+          signal,
+        ),
       );
     },
 

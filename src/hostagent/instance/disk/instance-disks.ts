@@ -8,6 +8,7 @@ import type {
   StorageStep,
   VolumeOrigin,
   VolumeSpec,
+  Writers,
 } from '../../storage/driver.ts';
 import type { DiskSpace } from '../../storage/space-for-disk.ts';
 import type { RemoteSource } from '../../transfer/remote-source.ts';
@@ -74,15 +75,15 @@ export interface InstanceDisks {
   hasSnapshot(pool: string, snapshot: SnapshotRef, signal: AbortSignal): Promise<boolean>;
   /** Takes, restores or deletes a snapshot, or rebuilds or renames the volume, in a job. Returns the progress. */
   changeSnapshot(pool: string, step: SnapshotStep, request: SnapshotRequest): string;
-  /** Starts one job on all these volumes, which must not be busy. The work gets a function that takes one snapshot. */
+  /** Starts one job on all these volumes, and returns its progress. The work gets a function that takes one snapshot. */
   takeSnapshots(
     volumes: readonly string[],
     request: Omit<JobRequest, 'alsoOn' | 'on'>,
     work: (
-      take: (pool: string, snapshot: SnapshotRef) => Promise<void>,
+      take: (pool: string, snapshot: SnapshotRef, writers: Writers) => Promise<void>,
       signal: AbortSignal,
     ) => Promise<void>,
-  ): void;
+  ): string;
   /** Returns the progress of a restore or rebuild, or undefined. These finish even if the request is withdrawn. */
   findReplacement(volume: string): string | undefined;
   /** Cancels the volume's job. */

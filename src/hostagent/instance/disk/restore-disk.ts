@@ -1,3 +1,4 @@
+import { explainSpecRestore, hasVolumes } from '../../../api/capture/with-volumes.ts';
 import type { Instance, InstanceRestore } from '../../../api/generated/instance.ts';
 import type { Snapshot } from '../../../api/generated/snapshot.ts';
 import type { StorageVolume } from '../../../api/generated/storage-volume.ts';
@@ -9,7 +10,12 @@ import type { InstanceDriver, InstanceObservation } from '../driver.ts';
 import type { DiskRecord } from '../instance-records.ts';
 import type { Resolution } from '../spec/resolve-instance.ts';
 import type { InstanceDisks } from './instance-disks.ts';
-import { awaitsStart, isSameRestore, readDiskRequests } from '../../../api/storage/disk-requests.ts';
+import {
+  awaitsStart,
+  isSameRestore,
+  readDiskRequests,
+  findErasing,
+} from '../../../api/storage/disk-requests.ts';
 
 export interface RestoreDeps extends Pick<AgentTools, 'events'> {
   readonly disks: Pick<InstanceDisks, 'changeSnapshot'>;
@@ -62,6 +68,8 @@ export async function restoreDisk(
     const message = `cannot restore snapshot ${restore.snapshot}: ${name} has no such snapshot`;
     return { kind: 'blocked', reason: 'SnapshotNotFound', message };
   }
+  if (hasVolumes(snapshot) && findErasing(stored) === undefined)
+    return { kind: 'blocked', reason: 'HasVolumes', message: explainSpecRestore(restore.snapshot) };
   const doing = `restoring snapshot ${restore.snapshot}`;
   if (!(await killFor({ driver, events, isDraining }, { stored, hostName }, 'Restoring', doing, signal))) {
     return { kind: 'preparing', progress: `${doing}: stopping it` };

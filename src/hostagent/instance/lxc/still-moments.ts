@@ -44,7 +44,8 @@ export class StillMoments {
     work: () => Promise<void>,
   ): Promise<boolean> {
     const moment = await this.#turns.run(name, () => this.#join(name, cgroups, maxMs));
-    if (moment === undefined) return work().then(() => true);
+    // A container that was frozen on request may be thawed on request.
+    if (moment === undefined) return work().then(() => isFrozen(cgroups).catch(() => false));
     try {
       const untilMs = this.#clock.monotonicMs() + restPatienceMs;
       while (!(await hasComeToRest(cgroups)) && this.#clock.monotonicMs() < untilMs)

@@ -47,6 +47,8 @@ export interface BlockDevices {
 export interface Cloning {
   /** The clone is a snapshot and will never be written to, so it keeps the content that `from` has now. */
   readonly isFinal?: boolean;
+  /** A backend that copies slowly calls this as soon as later writes to `from` can no longer reach the clone. */
+  readonly onFixed?: (() => void) | undefined;
 }
 
 export type PoolStep = Extract<

@@ -104,6 +104,7 @@ function createSubvolumes(files: PoolFiles): Trees {
   }
   return {
     areCopiedAtOnce: true,
+    hasSubvolumes: true,
     rootOf: () => 0,
     async make(directory, signal, isForDisk = false) {
       await files.run('btrfs', ['subvolume', 'create', '--', directory], signal);

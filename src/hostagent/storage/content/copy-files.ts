@@ -1,6 +1,6 @@
 import { dirname, join } from 'node:path';
 import type { CommandRunner } from '../../exec/command.ts';
-import { diskProgram, sealedIn, showAs, showWithoutLinks, withIds } from '../disk-program.ts';
+import { diskProgram, sealedIn, showWithoutLinks, withIds } from '../disk-program.ts';
 import type { PoolFiles } from '../pool-files.ts';
 import type { OwnedTree } from './as-root-of.ts';
 
@@ -29,6 +29,33 @@ problems=$(LD_PRELOAD=$3 cp -a -u --reflink=auto -T -- "$1" "$2" 2>&1) || {
 [ -d "$2/rootfs" ] || { echo "$1 has no root file system" >&2; exit 1; }
 `;
 
+// Lists each file with its inode and ctime, which a program cannot preserve, and then copies. The list leaves out the files
+// of the last seconds, because a write may still be under way. A write through mmap sets the ctime only if its page has
+// been flushed, which never happens on tmpfs. Errors are left to the second pass, which repeats whatever is missing.
+const precopyScript = `
+cd -- "$1" || exit
+[ "$(stat -f -c %T .)" = tmpfs ] ||
+  find ./rootfs -type f ! -newerct '5 seconds ago' -printf '%i %C@ %p\\0' 2>/dev/null | sort -z -T "$2" -S 64M >"$2/index"
+touch -- "$2/index" && sync -f . || exit
+LD_PRELOAD=$3 cp -a --reflink=auto -T -- "$1" "$2" 2>/dev/null || [ $? = 1 ]
+`;
+
+// Removes the copies of the changed files, because rsync would trust their size and mtime. cp replaces the large ones,
+// because it is faster and can share blocks. rsync exits with 24 if a file vanished, which means that the freeze has ended.
+const changesScript = `
+set -e -o pipefail
+cd -- "$1"
+find . -ignore_readdir_race -type f -printf '%i %C@ %p\\0' | sort -z -T "$2" -S 64M |
+  comm -z -13 "$2/index" - | cut -z -d ' ' -f 3- >"$2/changed"
+cd -- "$2"
+{ xargs -0 -r -a changed rm -rf -- 2>&1 || [ $? = 123 ]; } | { ! grep -Ev ': (Too many levels of symbolic links|Not a directory)$' >&2; }
+cd -- "$1"
+find -files0-from "$2/changed" -size +4M -links 1 -exec cp -a --reflink=auto --parents -t "$2" -- {} + 2>/dev/null || :
+rm -- "$2/index" "$2/changed"
+rsync -lHogDtpAXXrS --numeric-ids --delete --force --modify-window=-1 -- "$1/" "$2/" || [ $? = 24 ]
+[ -d "$2/rootfs" ] || { echo "$1 has no root file system" >&2; exit 1; }
+`;
+
 const stateScript = 'exec find "$1" -mindepth 1 -maxdepth 1 ! -name rootfs -exec cp -a -t "$2" -- {} +';
 
 export interface Copying {
@@ -45,6 +72,16 @@ export function copyFiles(commands: CommandRunner, copying: Copying, signal: Abo
   return copy(commands, copyScript, copying, signal);
 }
 
+/** The first pass of a copy from a tree in use. The result is incomplete until `copyChanges`. */
+export function precopyFiles(commands: CommandRunner, copying: Copying, signal: AbortSignal): Promise<void> {
+  return copy(commands, precopyScript, copying, signal);
+}
+
+/** Makes the result of `precopyFiles` equal to its source. */
+export function copyChanges(commands: CommandRunner, copying: Copying, signal: AbortSignal): Promise<void> {
+  return copy(commands, changesScript, copying, signal);
+}
+
 /** Copies only what lies beside `rootfs/`, such as the state of a TPM. */
 export function copyState(commands: CommandRunner, copying: Copying, signal: AbortSignal): Promise<void> {
   return copy(commands, stateScript, copying, signal);
@@ -56,12 +93,12 @@ async function copy(
   { from, to }: Copying,
   signal: AbortSignal,
 ): Promise<void> {
-  const words = ['sh', '-c', script, 'copy', from.directory, to.directory, paceLibrary];
+  const words = ['bash', '-c', script, 'copy', from.directory, to.directory, paceLibrary];
   const stored = { base: from.storedAs };
   const [written, ids] =
     to.isHostRoot === true
       ? [sealedIn(to.directory, words), { ...to.ids, ...stored }]
-      : [showAs(withIds(to.ids, words), to.directory, { base: to.storedAs }, to.ids), to.ids];
+      : [showWithoutLinks(withIds(to.ids, words), to.directory, { base: to.storedAs }, to.ids), to.ids];
   await commands.run(
     { ...showWithoutLinks(written, from.directory, stored, ids), timeoutMs: copyMs },
     signal,

@@ -5,10 +5,12 @@ import { fewestIds, type IdMap } from '../../id-map.ts';
 import type { ReportProgress } from '../../jobs.ts';
 import type { PoolRef, VolumeImage, VolumeOrigin } from '../driver.ts';
 import { volumesOf } from '../pool-files.ts';
+import { auditTree } from './audit-tree.ts';
 import { flushFiles } from './copy-files.ts';
+import { readImageSubvolumes, recreateSubvolumes } from './subvolumes.ts';
 import { findEntry, lookInto, nameImage, nameSnapshot, withDraft } from './tree-entries.ts';
 import { giveTo, workerOf } from './tree-owners.ts';
-import { allowanceOf, exceedsUsual, usualAllowance, type Allowance } from './tree-rights.ts';
+import { allowanceOf, exceedsUsual, usualAllowance, type Allowance, equip } from './tree-rights.ts';
 import type { TreeDriver } from './trees.ts';
 import { unpackImage } from './unpack-image.ts';
 import { findExcess, unpackWithinLimit } from './unpack-limit.ts';
@@ -103,6 +105,12 @@ async function unpack(
     (sizeBytes) => deps.trees.limit(directory, sizeBytes, signal),
     () => unpackImage(deps, image, target, report, signal),
   );
+  const subvolumes = deps.trees.hasSubvolumes && !isForDisk ? await readImageSubvolumes(image) : undefined;
+  if (subvolumes !== undefined && subvolumes.length > 0) {
+    const tree = { ...target, owner: target.storedAs };
+    const needs = await auditTree(deps.files, tree, signal);
+    await recreateSubvolumes(deps.sessions, equip(tree, needs, allowance), subvolumes, signal);
+  }
   // Only data and backups are flushed. A system image can be unpacked again, and a flush would slow down each launch.
   if (image.isData === true || image.isOfOneHost === true) await flushFiles(deps.files, directory, signal);
 }

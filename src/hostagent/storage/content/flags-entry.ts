@@ -8,8 +8,8 @@ export const maxFlagBytes = 4 * 1024 * 1024;
 /** The timestamp of the entries that Muster adds to an archive. GNU tar warns about the time 0. */
 export const addedAtMs = 1_000;
 
-/** Returns an extra tar entry for the top directory, which carries the list of file flags and precedes the real entry. */
-export function encodeFlags(list: Buffer): Buffer {
+/** Returns an extra tar entry for the top directory, which carries a list of files and precedes the real entry. */
+export function encodeList(key: string, list: Buffer): Buffer {
   const top = formatTarHeader({ name: './', type: '5', mode: 0o700, sizeBytes: 0 }, addedAtMs);
-  return Buffer.concat([formatPax([[flagsKey, list.toString('base64')]]), top]);
+  return Buffer.concat([formatPax([[key, list.toString('base64')]]), top]);
 }

@@ -7,7 +7,7 @@ import { readCommand, type StreamedCommand } from '../../exec/stream-command.ts'
 import { diskProgram } from '../disk-program.ts';
 import type { Packing } from '../driver.ts';
 import { asRootOf, type OwnedTree } from './as-root-of.ts';
-import { encodeFlags, maxFlagBytes } from './flags-entry.ts';
+import { encodeList, flagsKey, maxFlagBytes } from './flags-entry.ts';
 
 /** Works around a bug of Linux 6.1: see `native/muster-acl/muster-acl.c`. */
 const aclLibrary = join(dirname(diskProgram), 'muster-acl');
@@ -88,5 +88,5 @@ async function readFlags(
         'cannot pack the disk: it has too many immutable or append-only files',
       );
   }
-  return bytes === 0 ? undefined : encodeFlags(Buffer.concat(chunks));
+  return bytes === 0 ? undefined : encodeList(flagsKey, Buffer.concat(chunks));
 }

@@ -1,4 +1,5 @@
 import type { IdMap } from '../../id-map.ts';
+import type { Writers } from '../driver.ts';
 import type { IdBook } from '../id-book.ts';
 import type { UnpackTools } from './unpack-image.ts';
 
@@ -8,6 +9,8 @@ export interface Trees {
   readonly areCopiedAtOnce: boolean;
   /** Other members use the pool too. An unfinished directory may be theirs, so it is removed only with its volume. */
   readonly areShared?: true;
+  /** A container can create subvolumes, which a copy of its files has to recreate. */
+  readonly hasSubvolumes?: true;
   /** Returns the on-disk owner of a container's root's files. */
   rootOf(ids: IdMap): number;
   /** Creates an empty, private directory. With `isForDisk`, it will hold the disk of a VM or block volume. */
@@ -17,6 +20,8 @@ export interface Trees {
    * `replaced`, the unused tree that it will replace.
    */
   copy(from: string, directory: string, ids: IdMap, signal: AbortSignal, replaced?: string): Promise<void>;
+  /** Like `copy`, for a backend that does most of the work without pausing the writers. */
+  capture?(from: string, directory: string, ids: IdMap, writers: Writers, signal: AbortSignal): Promise<void>;
   /** Succeeds if the directory does not exist. */
   remove(directory: string, signal: AbortSignal): Promise<void>;
   /** Removes the tree atomically, or returns false and removes nothing. */

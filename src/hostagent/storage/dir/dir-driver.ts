@@ -1,19 +1,13 @@
 import { join } from 'node:path';
 import { HostError } from '../../exec/host-error.ts';
-import type { IdMap } from '../../id-map.ts';
-import { auditTree } from '../content/audit-tree.ts';
-import { copyFiles, copyMs, copyState, flushFiles } from '../content/copy-files.ts';
-import { extractTree } from '../content/extract-archive.ts';
-import { archiveTree } from '../content/pack-tree.ts';
-import { allowanceOf, equip, equipReader, rightsFor } from '../content/tree-rights.ts';
 import type { StorageDriver, PoolRef } from '../driver.ts';
 import { receiveTree } from '../../transfer/receive-tree.ts';
 import { sendTree } from '../../transfer/send-tree.ts';
 import { diskProgram } from '../disk-program.ts';
 import { createTreeDriver } from '../tree-driver.ts';
-import { giveTo, readOwned, workerOf } from '../content/tree-owners.ts';
 import type { TreeDriverDeps, Trees } from '../content/trees.ts';
 import { isWithin } from '../../../api/instance/device-paths.ts';
+import { captureTree, copyTree } from './copy-tree.ts';
 
 interface DirDriverDeps extends Omit<TreeDriverDeps, 'trees'> {
   /** The member's own directory for pools. */
@@ -54,34 +48,6 @@ export function createDirDriver(deps: DirDriverDeps): StorageDriver {
   };
 }
 
-interface Copy {
-  readonly from: string;
-  readonly directory: string;
-  readonly own: IdMap;
-  readonly replaced: string | undefined;
-}
-
-async function copyTree(
-  deps: DirDriverDeps,
-  { from: origin, directory, own, replaced }: Copy,
-  signal: AbortSignal,
-): Promise<void> {
-  const { commands, files } = deps;
-  const from = await readOwned(deps, origin, signal);
-  const needs = await auditTree(files, from, signal);
-  const draft = { directory, owner: own.base, storedAs: own.base, ids: workerOf(own, deps.idMap) };
-  const to = equip(draft, needs, allowanceOf(own, own.base === 0));
-  await files.run(diskProgram, ['project', directory], signal);
-  if (replaced === undefined || needs.needsArchive) await giveTo(files, own, directory, signal);
-  else await files.run(diskProgram, ['reuse', origin, replaced, directory], signal, copyMs);
-  if (needs.needsArchive) {
-    const source = equipReader(from, rightsFor(needs));
-    await extractTree(deps.sessions, to, (until) => archiveTree(deps.sessions, source, until), signal);
-    await copyState(commands, { from, to }, signal);
-  } else await copyFiles(commands, { from, to }, signal);
-  await flushFiles(files, directory, signal);
-}
-
 function createDirectories(deps: DirDriverDeps, mayLackQuota: (directory: string) => boolean): Trees {
   const { files } = deps;
   const make: Trees['make'] = async (directory, signal) => {
@@ -104,6 +70,8 @@ function createDirectories(deps: DirDriverDeps, mayLackQuota: (directory: string
     make,
     copy: (from, directory, own, signal, replaced) =>
       copyTree(deps, { from, directory, own, replaced }, signal),
+    capture: (from, directory, own, writers, signal) =>
+      captureTree(deps, { from, directory, own }, writers, signal),
     limit,
     async tryLimit(directory, signal) {
       await limit(directory, 1, signal);

@@ -47,11 +47,11 @@ export function createLvmDriver(deps: Omit<MountedTools, 'fileSystems'>): Storag
       if (needsZeroing(group, disk)) await zeroVolume(group, disk);
       return disk;
     },
-    clone: (pool, from, name, signal) =>
+    clone: (pool, from, name, signal, how) =>
       isThin(pool)
         ? cloneThin(at(pool, signal), from, name)
         : finishZeroing(at(pool, signal), from).then(() =>
-            cloneThick(at(pool, signal), from, name, scratchInUse),
+            cloneThick(at(pool, signal), from, name, scratchInUse, how),
           ),
     rename: (pool, disk, name, signal) => renameVolume(at(pool, signal), disk, name),
     resize: (pool, disk, sizeBytes, signal) => resizeZeroed(at(pool, signal), disk, sizeBytes),

@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { HostError } from '../../exec/host-error.ts';
-import type { Disk } from '../block/block-devices.ts';
+import type { Disk, Cloning } from '../block/block-devices.ts';
 import { requireIdle } from '../block/require-idle.ts';
 import { isRawDisk } from '../raw/raw-device.ts';
 import { change, report, type Group } from './lvm-commands.ts';
@@ -39,7 +39,13 @@ export function cloneThin(group: Group, from: Disk, name: string): Promise<Disk>
  * Copies the volume, because a thick LVM snapshot would slow down every write while it exists, and be removed
  * with its origin.
  */
-export async function cloneThick(group: Group, from: Disk, name: string, inUse: Set<string>): Promise<Disk> {
+export async function cloneThick(
+  group: Group,
+  from: Disk,
+  name: string,
+  inUse: Set<string>,
+  how?: Cloning,
+): Promise<Disk> {
   const { bytes } = await readSize(group, from);
   const isRaw = isRawDisk(name);
   const disk = await createVolume(group, name, bytes);
@@ -65,6 +71,7 @@ export async function cloneThick(group: Group, from: Disk, name: string, inUse: 
     pathOf(group, from.id),
   );
   undo.defer(() => removeVolume(regardless, scratch));
+  how?.onFixed?.();
   await group.files.run(
     'sh',
     ['-c', isRaw ? rawCopyScript : copyScript, 'copy', deviceOf(group, scratch), deviceOf(group, disk.id)],

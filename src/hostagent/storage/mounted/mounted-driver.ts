@@ -6,7 +6,7 @@ import { HostError } from '../../exec/host-error.ts';
 import type { ReportProgress } from '../../jobs.ts';
 import { nameSnapshot } from '../content/tree-entries.ts';
 import { giveTo } from '../content/tree-owners.ts';
-import type { PoolRef, StorageDriver, StorageStep } from '../driver.ts';
+import { type PoolRef, type StorageDriver, type StorageStep, noWriters } from '../driver.ts';
 import { withRawDisks } from '../raw/pair-disks.ts';
 import { exposeRawDevice } from '../raw/raw-device.ts';
 import { inTurn, inTurnAsFound } from './drafts.ts';
@@ -69,7 +69,23 @@ function applyStep(work: PoolWork, step: StorageStep): Promise<void> {
   if (step.action === 'closePool') return closePool(work);
   if (step.action === 'deletePool') return deletePool(work);
   if (step.action === 'removeLeftovers') return removeLeftovers(work);
+  if (step.action === 'createSnapshot') return capture(work, step);
   return applyVolumeStep(work, step);
+}
+
+/** NFS and thick LVM copy for a long time after they have fixed the content, and the writers need not wait for that. */
+async function capture(
+  work: PoolWork,
+  step: Extract<StorageStep, { action: 'createSnapshot' }>,
+): Promise<void> {
+  let done = Promise.resolve();
+  const fix = (): Promise<void> =>
+    new Promise((onFixed, reject) => {
+      done = applyVolumeStep({ ...work, onFixed }, step);
+      done.then(onFixed, reject);
+    });
+  await (step.writers ?? noWriters).pause(fix, { isAtomic: true });
+  await done;
 }
 
 /** Opens a volume's raw disk on the target of a live move. The file system is not mapped, because the source has it mounted. */

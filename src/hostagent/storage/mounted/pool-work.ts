@@ -19,6 +19,8 @@ export interface PoolWork extends MountedTools {
   readonly pool: PoolRef;
   readonly signal: AbortSignal;
   readonly report: ReportProgress;
+  /** See `Cloning.onFixed`. */
+  readonly onFixed?: () => void;
   readonly turns: Turns;
   /** The name that a replaced volume gets, instead of being deleted. */
   readonly keepAs?: string | undefined;

@@ -109,7 +109,7 @@ async function createSnapshot(
   if (findDisk(turn, name) !== undefined) return;
   if (step.from?.kind === 'foreign') return receiveForeignDisk(turn, step.volume, name, step.from);
   await (step.from === undefined
-    ? placeClone(turn, requireDisk(turn, step.volume), name, { isFinal: true })
+    ? placeClone(turn, requireDisk(turn, step.volume), name, { isFinal: true, onFixed: turn.onFixed })
     : fillLike(turn, step.volume, name, step.from));
 }
 

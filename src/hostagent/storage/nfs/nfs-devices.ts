@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto';
 import { rm } from 'node:fs/promises';
 import { HostError, isHostError } from '../../exec/host-error.ts';
 import { tagReceiver } from '../../transfer/volume-transfer.ts';
-import type { BlockDevices, Disk, DiskListing, PoolStep } from '../block/block-devices.ts';
+import type { BlockDevices, Disk, DiskListing, PoolStep, Cloning } from '../block/block-devices.ts';
 import { doomedPrefix, draftPrefix } from '../content/tree-entries.ts';
 import type { PoolRef } from '../driver.ts';
 import { nameSuccessor, subjectOf } from '../mounted/disk-names.ts';
@@ -34,7 +34,7 @@ export function createNfsDevices(
     measure: (pool, signal) => measureExport(on(pool, signal)),
     apply: (pool, step, signal) => apply(on(pool, signal), step),
     create: (pool, name, sizeBytes, signal) => create(on(pool, signal), name, sizeBytes),
-    clone: (pool, from, name, signal) => clone(on(pool, signal), from, name),
+    clone: (pool, from, name, signal, how) => clone(on(pool, signal), from, name, how),
     rename: (pool, disk, name, signal) => rename(on(pool, signal), disk, name),
     resize: (pool, disk, sizeBytes, signal) => mappings.resize(on(pool, signal), disk, sizeBytes),
     remove: (pool, disk, signal) => remove(on(pool, signal), disk),
@@ -79,9 +79,9 @@ async function create(work: NfsWork, name: string, sizeBytes: number): Promise<D
   return describeDisk(name);
 }
 
-async function clone(work: NfsWork, from: Disk, name: string): Promise<Disk> {
+async function clone(work: NfsWork, from: Disk, name: string, how?: Cloning): Promise<Disk> {
   const disk = await create(work, name, 0);
-  if (await work.mappings.copyMapped(work, from, name)) return disk;
+  if (await work.mappings.copyMapped(work, from, name, how)) return disk;
   await work
     .access(['copy', work.pathOf(from.name), work.pathOf(name)], wholeDiskMs)
     .catch((error: unknown) => {

@@ -1,5 +1,6 @@
 import { randomBytes } from 'node:crypto';
-import { realpath } from 'node:fs/promises';
+import { existsSync } from 'node:fs';
+import { realpath, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { sha256Hex } from '../../../base/sha256-hex.ts';
 import { HostError } from '../../exec/host-error.ts';
@@ -7,9 +8,11 @@ import { listDirectory } from '../../exec/list-directory.ts';
 import { readText } from '../../exec/read-text.ts';
 import { withRevert } from '../../exec/revert.ts';
 import { createRecordStore, type RecordStore } from '../../record-store.ts';
-import type { Disk } from '../block/block-devices.ts';
+import type { Disk, Cloning } from '../block/block-devices.ts';
 import { requireLostLocksStayLost } from './nfs-export.ts';
 import { answerMs, hasExitCode, nfsProgram, wholeDiskMs, type NfsTools } from './nfs-tools.ts';
+
+const markerCheckMs = 50;
 
 /** The wait for a takeover is longer than the usual lease of 90 s, plus the time that a server takes to notice its expiry. */
 const takeoverSeconds = 150;
@@ -74,9 +77,13 @@ export class NfsMappings {
   }
 
   /** Copies a disk into a new one while writes continue. Returns false if it is not mapped here. */
-  async copyMapped(tools: NfsTools, disk: Disk, name: string): Promise<boolean> {
+  async copyMapped(tools: NfsTools, disk: Disk, name: string, how?: Cloning): Promise<boolean> {
     const live = await this.#findLive(tools, disk);
     if (live === undefined) return false;
+    // The process creates this file once the content is fixed. One that an earlier release has started does not.
+    const marker = `${live.place}.copying`;
+    await rm(marker, { force: true });
+    using _timer = setInterval(() => existsSync(marker) && how?.onFixed?.(), markerCheckMs);
     await tools.files.run(
       nfsProgram,
       [live.place, 'snapshot', tools.pathOf(name)],

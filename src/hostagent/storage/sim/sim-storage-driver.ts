@@ -9,13 +9,14 @@ import { packTexts, parseTar } from '../../../base/tar/plain-files.ts';
 import { HostError } from '../../exec/host-error.ts';
 import type { ForeignOrigin, Reception, VolumeSource } from '../../transfer/volume-transfer.ts';
 import { describeEntries, nameSnapshot } from '../content/tree-entries.ts';
-import type {
-  PoolObservation,
-  PoolRef,
-  StorageDriver,
-  StorageStep,
-  VolumeOrigin,
-  VolumeImage,
+import {
+  type PoolObservation,
+  type PoolRef,
+  type StorageDriver,
+  type StorageStep,
+  type VolumeOrigin,
+  type VolumeImage,
+  noWriters,
 } from '../driver.ts';
 import { volumesOf } from '../pool-files.ts';
 import { markFile } from './migrate-sim-pools.ts';
@@ -51,7 +52,8 @@ export function createSimStorageDriver(name: StorageDriver['name'], clock: Clock
       signal.throwIfAborted();
       if (!['closePool', 'createPool', 'deletePool', 'openPool'].includes(step.action)) requirePool(pool);
       if (step.action === 'createVolume' && !has(pool, step.volume.name)) await clock.sleep(copyMs, signal);
-      if (step.action === 'createSnapshot') await createSnapshot(pool, step, signal);
+      if (step.action === 'createSnapshot')
+        await (step.writers ?? noWriters).pause(() => createSnapshot(pool, step, signal), { isAtomic: true });
       else applyStep(pool, step, isShared);
     },
     async pack(pool, snapshot, _signal, packing = 'gzip') {

@@ -1,0 +1,93 @@
+// A capture is the Snapshots that take an instance's disks at one instant. Every copy of a disk in use begins with one.
+import { backupLabel } from '../cluster/backup.ts';
+import { formatTimestamp } from '../formats/timestamp.ts';
+import { snapshots } from '../generated/resources.ts';
+import type { Snapshot, SnapshotOf, SnapshotSpec } from '../generated/snapshot.ts';
+import { transferLabel } from '../link/replica.ts';
+import { exportedAnnotation } from '../storage/snapshot-content.ts';
+import { nameSnapshotOf, standbyLabel } from '../storage/snapshot-names.ts';
+
+/** A snapshot label with the name of the set that deletes the snapshot when its rollout ends. */
+export const rolloutSnapshotLabel = 'muster.dev/rollout-of';
+
+interface Rules {
+  /** Begins the name of each Snapshot. Members and linked clusters of earlier releases rely on it. */
+  readonly prefix: string;
+  /** The reserved label by which the owner finds the Snapshots. */
+  readonly label?: string;
+  readonly annotations?: Readonly<Record<string, string>>;
+  /** The expiry, for an owner that may die before it deletes them. It exceeds the owner's own deadline. */
+  readonly days?: number;
+  /** Runs the commands in `spec.backup`. */
+  readonly hasHooks?: true;
+}
+
+const purposes = {
+  backup: { prefix: 'backup-tmp', label: backupLabel, days: 2, hasHooks: true },
+  copy: { prefix: 'copy', days: 8 },
+  export: { prefix: 'export', annotations: { [exportedAnnotation]: 'true' }, days: 1 },
+  publish: { prefix: 'publish', days: 8 },
+  rollout: { prefix: 'rollout', label: rolloutSnapshotLabel },
+  schedule: { prefix: 'auto' },
+  standby: { prefix: 'standby', label: standbyLabel },
+  transfer: { prefix: 'transfer', label: transferLabel, days: 14 },
+} satisfies Record<string, Rules>;
+
+export interface CaptureName {
+  readonly purpose: keyof typeof purposes;
+  /** Tells this capture from others of the same disk. A new leader must find the same one. */
+  readonly id: string;
+}
+
+export interface CaptureRequest extends CaptureName {
+  readonly namespace: string;
+  /** The value of the purpose's label. */
+  readonly owner?: string;
+  readonly nowMs: number;
+  /** With `withVolumes`, the cluster adds the Snapshots of the instance's volumes, and deletes them with this one. */
+  readonly spec?: Pick<SnapshotSpec, 'capture' | 'description' | 'expiresAt' | 'from' | 'withVolumes'>;
+}
+
+export function nameCapture({ purpose, id }: CaptureName, of: SnapshotOf): string {
+  return nameSnapshotOf(of, `${purposes[purpose].prefix}-${id}`);
+}
+
+/** Builds the capture of one instance or volume. A member takes it as a group of one. */
+export function buildCapture(request: CaptureRequest, { kind, name }: SnapshotOf): Snapshot {
+  const { purpose, namespace, owner = '', nowMs, spec } = request;
+  const { label, annotations, days }: Rules = purposes[purpose];
+  const of = { kind, name };
+  return {
+    apiVersion: snapshots.apiVersion,
+    kind: snapshots.kind,
+    metadata: {
+      namespace,
+      name: nameCapture(request, of),
+      ...(label !== undefined && { labels: { [label]: owner } }),
+      ...(annotations && { annotations }),
+    },
+    spec: {
+      of,
+      ...(days !== undefined && { expiresAt: formatTimestamp(nowMs + days * 86_400_000) }),
+      ...spec,
+    },
+  };
+}
+
+/** Builds the capture of these disks, which are on one member. */
+export function buildGroupCapture(
+  request: CaptureRequest,
+  disks: readonly SnapshotOf[],
+): readonly Snapshot[] {
+  const parts = disks.map((of) => buildCapture(request, of));
+  const { hasHooks }: Rules = purposes[request.purpose];
+  if (parts.length === 1 && hasHooks === undefined) return parts;
+  const group = parts.map(({ metadata }) => metadata.name);
+  return parts.map((part) => ({ ...part, spec: { ...part.spec, group } }));
+}
+
+/** A user's own `spec.group` runs the commands in `spec.backup`, as a backup does. */
+export function runsHooks({ metadata: { labels = {} }, spec }: Snapshot): boolean {
+  const rules = Object.values<Rules>(purposes).find(({ label }) => label !== undefined && label in labels);
+  return spec.group !== undefined && (rules === undefined || rules.hasHooks === true);
+}

@@ -1,0 +1,120 @@
+import { isApiError } from '../../api/api-error.ts';
+import {
+  type CaptureRequest,
+  buildCapture,
+  buildGroupCapture,
+  nameCapture,
+} from '../../api/capture/build-capture.ts';
+import { type Capture, combineCaptures } from '../../api/capture/consistency.ts';
+import { evaluateCapture } from '../../api/capture/evaluate-capture.ts';
+import { snapshots } from '../../api/generated/resources.ts';
+import type { Snapshot, SnapshotOf } from '../../api/generated/snapshot.ts';
+import { transferLabel } from '../../api/link/replica.ts';
+import { isDeleting } from '../../reconcilers/finalizers.ts';
+import { digestOf } from '../../reconcilers/transfer/name-snapshots.ts';
+import {
+  type Pair,
+  type Passage,
+  TransferRefused,
+  type Waiting,
+  listPairs,
+  requireOriginal,
+} from './passage.ts';
+import { Side } from './side.ts';
+import { requireNotStalled } from './within-cluster.ts';
+
+export function describePass({ run, status, stored, nowMs }: Passage): CaptureRequest {
+  // The final snapshot's name is unguessable. A user who may take snapshots could otherwise create it first, and make a move
+  // deliver an outdated disk.
+  const id = status.final === true ? `${digestOf(stored.metadata.uid, run)}-final` : run;
+  return { purpose: 'transfer', id, owner: run, namespace: stored.metadata.namespace ?? '', nowMs };
+}
+
+export function namePassSnapshot(passage: Passage, of: SnapshotOf): string {
+  return nameCapture(describePass(passage), of);
+}
+
+/** Returns the Snapshot of each original, which may not be taken yet. */
+export async function captureOriginals(passage: Passage): Promise<ReadonlyMap<Pair, Snapshot> | Waiting> {
+  const { source, spec, status } = passage;
+  const pairs = listPairs(passage);
+  const parts = new Map<Pair, Snapshot>();
+  for (const pair of pairs) {
+    const found = await findPassSnapshot(passage, source, pair.original);
+    if (found !== undefined) parts.set(pair, found);
+  }
+  const found = [...parts.values()];
+  // The first pass of a move only shortens the final one, for which the instance is stopped.
+  const state = spec.mode === 'Move' ? undefined : evaluateCapture(pairs.map((pair) => parts.get(pair)));
+  if (state?.kind === 'unsound')
+    throw new TransferRefused(`the snapshot ${source.where} is not used: ${state.message}`);
+  if (state?.kind === 'lost' || found.some(({ metadata }) => isDeleting(metadata))) {
+    for (const one of found) requireNotStalled(passage, one);
+    for (const one of found) await source.delete(snapshots, one, status.requestedBy);
+    return {
+      waitsFor: `another snapshot ${source.where}${state?.kind === 'lost' ? `: ${state.message}` : ''}`,
+      isTrouble: true,
+    };
+  }
+  if (parts.size < pairs.length) await createParts(passage, pairs, parts);
+  return parts;
+}
+
+async function createParts(
+  passage: Passage,
+  pairs: readonly Pair[],
+  parts: Map<Pair, Snapshot>,
+): Promise<void> {
+  const { source, spec } = passage;
+  const request = describePass(passage);
+  const together: SnapshotOf[] = [];
+  const members: (string | undefined)[] = [];
+  for (const pair of spec.mode === 'Move' ? [] : pairs) {
+    members.push((await requireOriginal(passage, pair)).status?.member);
+    if (members.at(-1) === members[0]) together.push(pair.original);
+  }
+  const group = buildGroupCapture(request, together);
+  for (const pair of pairs.filter((one) => !parts.has(one))) {
+    const alone = buildCapture(request, pair.original);
+    const [first] = parts.values();
+    const grouped =
+      first === undefined || first.spec.group !== undefined
+        ? group[together.indexOf(pair.original)]
+        : undefined;
+    const created = await source.create(snapshots, grouped ?? alone).catch((error: unknown) => {
+      // A cluster of 0.4.0 refuses a group from a link that may only read. The copy's consistency is then unknown.
+      const isRefused = error instanceof Error && isApiError(error.cause, 'Forbidden');
+      if (!isRefused || first !== undefined || together.length < 2) throw error;
+      return source.create(snapshots, alone);
+    });
+    parts.set(pair, created);
+  }
+}
+
+/** Returns this pass's Snapshot of an original, or with `original` the Snapshot that fetches it. */
+export async function findPassSnapshot(
+  passage: Passage,
+  side: Side,
+  of: SnapshotOf,
+  original?: Snapshot,
+): Promise<Snapshot | undefined> {
+  const name = namePassSnapshot(passage, of);
+  const found = await side.get(snapshots, name);
+  if (found === undefined) return undefined;
+  // Checks the label, because a user can create a snapshot with this name but cannot set the label.
+  const isOwn =
+    found.metadata.labels?.[transferLabel] === passage.run &&
+    found.spec.of.kind === of.kind &&
+    found.spec.of.name === of.name &&
+    found.spec.from?.uid === original?.metadata.uid;
+  if (isOwn && (original === undefined || !isDeleting(found.metadata))) return found;
+  throw new TransferRefused(`snapshot ${name} was deleted or replaced ${side.where}`);
+}
+
+/** Returns how the disks of this pass were captured. */
+export async function readPassCapture(passage: Passage): Promise<Capture> {
+  const captures = [];
+  for (const { copy } of listPairs(passage))
+    captures.push((await passage.target.get(snapshots, namePassSnapshot(passage, copy)))?.spec.capture);
+  return combineCaptures(captures);
+}

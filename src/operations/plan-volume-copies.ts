@@ -1,0 +1,86 @@
+// The volumes of a Copy with `spec.withVolumes`. They are created before the instance, which could otherwise start without them.
+import { hasVolumes, listVolumeParts, nameVolumeCopy, redirectVolumes } from '../api/capture/with-volumes.ts';
+import { findCondition, isTrue } from '../api/conditions.ts';
+import { volumeSpecForImport } from '../api/formats/export-index.ts';
+import type { InstanceSpec } from '../api/generated/instance.ts';
+import type { Operation } from '../api/generated/operation.ts';
+import type { StorageVolume } from '../api/generated/storage-volume.ts';
+import { expandPresent } from '../api/instance/expand-instance.ts';
+import { valueAt } from '../base/json-object.ts';
+import { type Facts, type Step, type Target, createdByAnnotation, fail } from './step.ts';
+
+/** Returns undefined once each volume has its copy. */
+export function planVolumeCopies(facts: Facts): Step | undefined {
+  const { operation, snapshot, volumes = [] } = facts;
+  const { to, withVolumes } = operation.spec;
+  if (withVolumes !== true) return undefined;
+  const [missing] = snapshot?.status?.capture?.missingVolumes ?? [];
+  if (missing !== undefined || !hasVolumes(snapshot))
+    return fail(
+      'NoVolumes',
+      `the snapshot was taken without ${missing === undefined ? 'volumes' : `volume ${missing}`}`,
+    );
+  const find = (name: string): StorageVolume | undefined =>
+    volumes.find(({ metadata }) => metadata.name === name);
+  for (const part of listVolumeParts(snapshot)) {
+    const name = nameVolumeCopy(to?.name ?? '', part.name);
+    const [original, copy] = [find(part.name), find(name)];
+    if (copy !== undefined) {
+      if (!listCreatedVolumes(facts).includes(copy))
+        return fail('AlreadyExists', `volume "${name}" already exists`);
+      if (!isTrue(copy.status, 'Ready')) return followVolume(copy);
+    } else if (original === undefined) return fail('Deleted', `volume "${part.name}" was deleted`);
+    else return { kind: 'create', object: buildVolume(operation, original, name, part.snapshot) };
+  }
+  return undefined;
+}
+
+function followVolume({ metadata, status }: StorageVolume): Step {
+  const message = `volume ${metadata.name}: ${findCondition(status, 'Ready')?.message ?? 'being created'}`;
+  return isTrue(status, 'Stalled') ? fail('Stalled', message) : { kind: 'wait', message };
+}
+
+function buildVolume(
+  operation: Operation,
+  { apiVersion, kind, spec }: StorageVolume,
+  name: string,
+  snapshot: string,
+): StorageVolume {
+  const { namespace = '', uid = '' } = operation.metadata;
+  const member = valueAt(operation.spec.to?.patch, ['placement', 'member']);
+  return {
+    apiVersion,
+    kind,
+    metadata: { namespace, name, annotations: { [createdByAnnotation]: uid } },
+    spec: {
+      ...volumeSpecForImport(spec),
+      ...(typeof member === 'string' && { member }),
+      from: { kind: 'Snapshot', name: snapshot },
+    },
+  };
+}
+
+/** Returns the copy's spec, with its own volumes in place of the original's. */
+export function withVolumeCopies(
+  { operation, snapshot, profiles = [] }: Facts,
+  spec: InstanceSpec,
+): InstanceSpec {
+  const { to, withVolumes } = operation.spec;
+  if (withVolumes !== true) return spec;
+  const { devices } = expandPresent({ spec }, (name) =>
+    profiles.find(({ metadata }) => metadata.name === name),
+  );
+  const names = new Map(
+    listVolumeParts(snapshot).map(({ name }) => [name, nameVolumeCopy(to?.name ?? '', name)]),
+  );
+  return { ...spec, devices: { ...spec.devices, ...redirectVolumes(devices, names) } };
+}
+
+export function listCreatedVolumes({
+  operation,
+  volumes = [],
+}: Facts<Target | undefined>): readonly StorageVolume[] {
+  return volumes.filter(
+    ({ metadata }) => metadata.annotations?.[createdByAnnotation] === operation.metadata.uid,
+  );
+}

@@ -1,0 +1,184 @@
+// Finds the writes that weaken the protection of another object: its healing, standby copy, backups or replication.
+import { isDeepStrictEqual } from 'node:util';
+import { listVolumeParts } from '../../api/capture/with-volumes.ts';
+import { findCondition, isTrue } from '../../api/conditions.ts';
+import type { Instance } from '../../api/generated/instance.ts';
+import {
+  backupSchedules,
+  clusterLinks,
+  clusters,
+  images,
+  instances,
+  operations,
+  profiles,
+  replicators,
+  snapshots,
+  storagePools,
+  storageVolumes,
+} from '../../api/generated/resources.ts';
+import { healableCondition } from '../../api/healing/run-lease.ts';
+import { isCopiedIn, freshCondition } from '../../api/healing/standby.ts';
+import type { KubernetesObject } from '../../api/meta.ts';
+import { type Resource, keyBeside, keyOf } from '../../api/resource.ts';
+import type { StoreView } from '../../apiserver/admission/store-view.ts';
+import { mentions } from '../../apiserver/builtin-controllers/ownership-index.ts';
+import { prefixOf } from '../../apiserver/registry/storage-key.ts';
+import { listWanted } from '../../backup/list-wanted.ts';
+import type { Clock } from '../../base/clock.ts';
+import { listCarriedVolumes, listLocalVolumes } from '../../controllers/views/carried-volumes.ts';
+import { viewFailure } from '../../controllers/views/failure-view.ts';
+import type { World } from '../../controllers/views/world.ts';
+import { uidOf } from '../../hostagent/agent-tools.ts';
+import { foreseeCopy } from '../../operations/plan-copy.ts';
+import { isDeleting } from '../../reconcilers/finalizers.ts';
+import { wantsHealing } from '../../reconcilers/healing/healable.ts';
+import { volumesOf } from '../../reconcilers/instance/devices.ts';
+import type { Scenario } from '../scenario.ts';
+import { expandIn } from './host-view.ts';
+
+export function followProtection(scenario: Scenario): void {
+  followCopies(scenario);
+  followBackups(scenario);
+  followReplication(scenario);
+  followVolumeParts(scenario);
+}
+
+/** Rules out the common writes, because `followHealing` needs the controllers' view of the whole cluster. */
+export function mayWeakenHealing(scenario: Scenario): boolean {
+  const view = scenario.viewAfter();
+  const listVolumes = (one: Instance | undefined) => (one ? volumesOf(expandIn(view, one).devices) : []);
+  const isRelevant =
+    scenario
+      .listTransitions(instances)
+      .some(({ before, after }) => listVolumes(after).some((name) => !listVolumes(before).includes(name))) ||
+    [...scenario.listTransitions(profiles), ...scenario.listTransitions(clusters)].some(
+      ({ before, after }) => !isDeepStrictEqual(before?.spec, after?.spec),
+    ) ||
+    scenario.listTransitions(images).some(({ after }) => after === undefined) ||
+    scenario
+      .listCreated(snapshots)
+      .some(
+        ({ metadata, spec }) =>
+          view.get(instances, { ...metadata, name: spec.of.name })?.spec.healing === 'recreate',
+      );
+  return (
+    isRelevant &&
+    scenario.store
+      .range(prefixOf(instances))
+      .entries.some((entry) => mentions(entry, `"${healableCondition}"`))
+  );
+}
+
+/** Compares each instance's status with what the controllers would find after the writes. */
+export function followHealing(scenario: Scenario, world: World, clock: Clock): void {
+  const failure = viewFailure(world, clock);
+  const renamed = new Set(
+    scenario.listCreated(instances).map((one) => keyBeside(one, one.spec.renamedFrom ?? '')),
+  );
+  for (const instance of world.informers.instances.list().filter(wantsHealing)) {
+    if (scenario.isWritten(instances, instance.metadata) || renamed.has(keyOf(instance))) continue;
+    const { copy, next = copy } = instance.status?.standby ?? {};
+    const carried = listCarriedVolumes(instance, world).map(keyOf);
+    const shared = listLocalVolumes(instance, world).find(
+      (one) => isCopiedIn(next, one) && !carried.includes(keyOf(one)),
+    );
+    const healable = isTrue(instance.status, healableCondition)
+      ? failure.evaluateHealable(instance)
+      : undefined;
+    if (shared !== undefined && findCondition(instance.status, freshCondition)?.reason !== 'Incomplete')
+      noteRisk(scenario, instance, describeSharing(instance, shared.metadata.name));
+    else if (healable?.status === 'False')
+      noteRisk(scenario, instance, `it can no longer be healed: ${healable.message}`);
+  }
+}
+
+function noteRisk(scenario: Scenario, object: KubernetesObject, message: string): void {
+  scenario.note(object, { type: 'AtRisk', message });
+}
+
+function describeSharing({ spec }: Instance, volume: string): string {
+  const loss = spec.standby === undefined ? '' : 'gets no more standby copies, and ';
+  return `it ${loss}cannot be healed while another instance uses its volume ${volume}`;
+}
+
+/** A copy without volumes of its own attaches those of the original. */
+function followCopies(scenario: Scenario): void {
+  const view = scenario.viewAfter();
+  for (const operation of scenario.listCreated(operations)) {
+    const { metadata, spec } = operation;
+    if (spec.action !== 'Copy' || spec.of.kind !== instances.kind || spec.withVolumes === true) continue;
+    const original = view.get(instances, { ...metadata, name: spec.of.name });
+    if (original === undefined || !wantsHealing(original)) continue;
+    const attached = volumesOf(expandIn(view, foreseeCopy(operation, original)).devices);
+    const shared = volumesOf(expandIn(view, original).devices).find((name) => {
+      const pool = view.get(storageVolumes, { ...metadata, name })?.spec.pool ?? '';
+      return attached.includes(name) && view.get(storagePools, { name: pool })?.spec.driver !== 'cephfs';
+    });
+    if (shared !== undefined) noteRisk(scenario, original, describeSharing(original, shared));
+  }
+}
+
+function followBackups(scenario: Scenario): void {
+  const isChanged = scenario.listTransitions(backupSchedules).some(({ before }) => before !== undefined);
+  if (!isChanged) return;
+  const view = scenario.viewAfter();
+  const objects = {
+    instances: listLasting(view, instances),
+    volumes: listLasting(view, storageVolumes),
+    profiles: view.list(profiles),
+    images: [],
+  };
+  const listCovered = (schedules: StoreView): ReadonlySet<string> =>
+    new Set(
+      listLasting(schedules, backupSchedules)
+        .filter(({ spec }) => spec.schedule !== undefined && spec.suspend !== true)
+        .flatMap(({ spec }) => listWanted(objects, spec).map(({ uid }) => uid)),
+    );
+  const [before, after] = [listCovered(scenario.before), listCovered(view)];
+  for (const one of [...objects.instances, ...objects.volumes])
+    if (before.has(uidOf(one)) && !after.has(uidOf(one)))
+      noteRisk(scenario, one, 'no schedule backs it up any more');
+}
+
+function followReplication(scenario: Scenario): void {
+  if (scenario.listTransitions(replicators).length + scenario.listTransitions(clusterLinks).length === 0)
+    return;
+  const listCovered = (view: StoreView): ReadonlySet<string | undefined> => {
+    const links = listLasting(view, clusterLinks).map(({ metadata }) => metadata.name);
+    return new Set(
+      listLasting(view, replicators)
+        .filter(({ spec }) => spec.schedule !== undefined && links.includes(spec.cluster))
+        .map(({ metadata }) => metadata.namespace),
+    );
+  };
+  const view = scenario.viewAfter();
+  const covered = listCovered(view);
+  for (const namespace of [...listCovered(scenario.before)].filter((one) => !covered.has(one)))
+    for (const one of listLasting(view, instances, namespace))
+      noteRisk(scenario, one, 'no schedule replicates it any more');
+}
+
+function followVolumeParts(scenario: Scenario): void {
+  const view = scenario.viewAfter();
+  for (const { before, after } of [
+    ...scenario.listTransitions(snapshots),
+    ...scenario.listTransitions(storageVolumes),
+  ]) {
+    if (before === undefined || after !== undefined) continue;
+    if ('of' in before.spec && before.spec.partOf === undefined) continue;
+    const field = before.kind === snapshots.kind ? 'snapshot' : 'name';
+    for (const whole of listLasting(view, snapshots, before.metadata.namespace)) {
+      const part = listVolumeParts(whole).find((one) => one[field] === before.metadata.name);
+      if (part !== undefined)
+        noteRisk(scenario, whole, `it can no longer be restored with volume ${part.name}`);
+    }
+  }
+}
+
+function listLasting<T extends KubernetesObject>(
+  view: StoreView,
+  resource: Resource<T>,
+  namespace?: string,
+): readonly T[] {
+  return view.list(resource, namespace).filter(({ metadata }) => !isDeleting(metadata));
+}

@@ -1,0 +1,49 @@
+import { nameCapture } from '../../../src/api/capture/build-capture.ts';
+import { readGroup } from '../../../src/api/capture/with-volumes.ts';
+import { instances, snapshots } from '../../../src/api/generated/resources.ts';
+import { listCopiedDisks, nameRound } from '../../../src/api/healing/standby.ts';
+import { locateSnapshot } from '../../../src/hostagent/snapshot/locate-snapshot.ts';
+import { nameSnapshot } from '../../../src/hostagent/storage/content/tree-entries.ts';
+import type { Observer } from '../record/observer.ts';
+import type { World } from '../world.ts';
+
+interface Report {
+  readonly atMs: number;
+  /** The Snapshots that the copy consists of. */
+  readonly names: readonly string[];
+}
+
+/** Guarantee 8: the disks of a copy that is reported as sound had these contents at one and the same moment. */
+export function checkCaptures({ observer, captures }: World): readonly string[] {
+  const changes = observer.listChanges(snapshots);
+  return listReports(observer).flatMap(({ atMs, names }) => {
+    const parts = names.flatMap((name) => {
+      const snapshot = changes.findLast((one) => one.name === name && one.atMs <= atMs && one.after)?.after;
+      const place = snapshot && locateSnapshot(snapshot);
+      const moment = place && captures?.get(nameSnapshot(place));
+      return moment ? { disk: place.volume, content: moment.get(nameSnapshot(place)), moment } : [];
+    });
+    const existed = parts.some(({ moment }) =>
+      parts.every(({ disk, content }) => moment.get(disk) === content),
+    );
+    return existed || parts.length === 0
+      ? []
+      : `${names.join(' and ')} are reported as sound, but are a state that never existed`;
+  });
+}
+
+/** Backups, Transfers and rollback points report what their Snapshots do. Every standby copy counts as sound. */
+function listReports(observer: Observer): readonly Report[] {
+  const ofSnapshots = observer.listChanges(snapshots).flatMap(({ atMs, before, after }) => {
+    const isSound = ['Hooks', 'Instant'].includes(after?.status?.capture?.consistency ?? '');
+    return after && isSound && before?.status?.takenAt === undefined
+      ? { atMs, names: readGroup(after) ?? [] }
+      : [];
+  });
+  const ofStandbys = observer.listChanges(instances).flatMap(({ atMs, before, after }) => {
+    const copy = after?.status?.standby?.copy;
+    if (after === undefined || copy === undefined || copy.at === before?.status?.standby?.copy?.at) return [];
+    return { atMs, names: listCopiedDisks(after, copy).map((disk) => nameCapture(nameRound(copy), disk)) };
+  });
+  return [...ofSnapshots, ...ofStandbys];
+}

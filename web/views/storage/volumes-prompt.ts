@@ -1,0 +1,31 @@
+import { listWritableVolumes } from '../../../src/api/capture/with-volumes.ts';
+import type { Instance } from '../../../src/api/generated/instance.ts';
+import { instances } from '../../../src/api/generated/resources.ts';
+import { expandPresent } from '../../../src/api/instance/expand-instance.ts';
+import type { KubernetesObject } from '../../../src/api/meta.ts';
+import { profilesBeside } from '../../api/relations.ts';
+import type { Prompt } from '../../widgets/ask.tsx';
+
+const rootOnly = 'Root disk only';
+const allDisks = 'Root disk and volumes';
+
+/** Offers the choice of `--with-volumes`, for an instance that has writable volumes. */
+export function promptForVolumes(source: KubernetesObject, isChosen = false): readonly Prompt<'disks'>[] {
+  if (source.kind !== instances.kind) return [];
+  const instance = source as Instance; // checked above
+  const volumes = listWritableVolumes(expandPresent(instance, profilesBeside(instance)).devices);
+  if (volumes.length === 0 && !isChosen) return [];
+  return [
+    {
+      name: 'disks',
+      label: 'Disks',
+      hint: `Volumes: ${volumes.join(', ') || 'none'}. A database needs all its disks from the same instant.`,
+      choices: [rootOnly, allDisks],
+      initial: isChosen ? allDisks : rootOnly,
+    },
+  ];
+}
+
+export function readWithVolumes(disks: string | undefined): true | undefined {
+  return disks === allDisks ? true : undefined;
+}
