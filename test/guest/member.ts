@@ -2,11 +2,12 @@ import assert from 'node:assert/strict';
 import { useGuestHost } from '../support/guest/guest-host.ts';
 import { useGuestMember } from '../support/guest/guest-member.ts';
 import { installZfs } from '../support/guest/zfs-host.ts';
+import { checkWriteOrder } from '../support/workloads/write-order.ts';
 
 const guest = useGuestHost();
 const { run } = guest;
 before(() => installZfs(guest));
-const { dataDir, muster } = useGuestMember(guest);
+const { dataDir, muster, runWords } = useGuestMember(guest);
 
 for (const [pool, words, root] of [
   ['thin', 'lvm', /^\/dev\/mapper\/muster_\S+ \/ ext4/m],
@@ -37,3 +38,15 @@ for (const [pool, words, root] of [
     });
   });
 }
+
+describe('a capture on ZFS', () => {
+  it('keeps the order of writes across two disks', () => {
+    muster('storage create ordered zfs size=1GiB');
+    return checkWriteOrder(runWords, {
+      name: 'ordered',
+      init: 'busybox',
+      rootPool: 'ordered',
+      volumePool: 'ordered',
+    });
+  });
+});

@@ -1,7 +1,5 @@
 import assert from 'node:assert/strict';
 
-import { findProcessesIn, findProcessesOf, sendSignal, waitUntilGone } from '../../scripts/lab/processes.ts';
-import type { LabMember } from '../../scripts/lab/spec.ts';
 import { waitUntilServing } from '../../scripts/lab/wait-until-serving.ts';
 import { findCondition } from '../../src/api/conditions.ts';
 import type { InstanceSpec } from '../../src/api/generated/instance.ts';
@@ -11,6 +9,7 @@ import type { Plan } from '../../src/api/plan.ts';
 import { runMuster, tryMuster } from '../support/clients/run-muster.ts';
 import { clusterTimeoutMs, useTestCluster } from '../support/cluster.ts';
 import { eventually } from '../support/eventually.ts';
+import { killHost } from '../support/workloads/healing.ts';
 import { applyImage, buildInstance, buildList, waitUntilReady } from '../support/workloads/instances.ts';
 
 const chain = ['db', 'app', 'proxy'];
@@ -28,14 +27,6 @@ describe('smoke: what the cluster survives', function () {
       const said = findCondition((await cluster().get(instances, name, { member })).status, type);
       assert.match(`${said?.status} ${said?.reason}: ${said?.message}`, want);
     });
-
-  async function cutPower(member: LabMember): Promise<void> {
-    const all = await Promise.all([findProcessesIn(member.namespace), findProcessesOf(member.dataDirectory)]);
-    for (const signal of ['SIGSTOP', 'SIGKILL'] as const)
-      for (const one of all.flat()) await sendSignal(one, signal);
-    for (const one of all.flat())
-      assert(await waitUntilGone(one, 20_000), `process ${one.pid} is still running`);
-  }
 
   it('starts an instance only after its dependencies serve, and says for which it waits', async () => {
     await cluster().apply(
@@ -123,7 +114,7 @@ describe('smoke: what the cluster survives', function () {
   /** The last to start is n1, which has db, after it has been missing for longer than the healing threshold. */
   async function powerCycle(): Promise<void> {
     const all = await cluster().lab.listMembers();
-    await Promise.all(all.map(cutPower));
+    await Promise.all(all.map(killHost));
     for (const member of all.slice(1)) await cluster().lab.start(member);
     await waitUntilServing(cluster().lab.member(2));
     await untilSays('app', 'Ready', /it starts after db/, 2);

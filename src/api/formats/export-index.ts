@@ -69,6 +69,10 @@ export function snapshotEntry(name: string): string {
   return `backup/snapshots/${name}`.slice(0, 100);
 }
 
+export function isExportEntry(name: string): boolean {
+  return /^backup\/(disk|index\.json|(snapshots|volumes)\/[^/]+)$/.test(name);
+}
+
 export function volumeEntry(position: number): string {
   return `backup/volumes/${position}`;
 }

@@ -1,4 +1,5 @@
 import { basename } from 'node:path';
+import { isExportEntry } from '../../api/formats/export-index.ts';
 import { detectDisk } from '../../api/image/disk-format.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import type { Backup } from './backup.ts';
@@ -57,7 +58,7 @@ async function recognise(source: Source, wanted: 'instance' | 'volume'): Promise
   if (first?.name === pctConfigEntry) return openVzdump(source, name, await readText(first, 1024 ** 2));
   if (wanted === 'instance' && /^[^/]+\.(ovf|mf|cert|vmdk)$/i.test(first?.name ?? ''))
     return await openOva(source, name);
-  if (!/^backup\/(disk|index\.json|snapshots\/[^/]+)$/.test(first?.name ?? ''))
+  if (!isExportEntry(first?.name ?? ''))
     return wanted === 'instance' ? openRootFileSystem(source, name) : openFiles(source, name);
   if (content.compression === undefined) return undefined;
   throw new Error(`it is a Muster export compressed with ${content.compression}; decompress it first`);

@@ -7,6 +7,7 @@ import {
   maxSnapshots,
   parseIndex,
   volumeEntry,
+  isExportEntry,
 } from '../../api/formats/export-index.ts';
 import type { Image } from '../../api/generated/image.ts';
 import { importerOf } from '../../api/image/image-source.ts';
@@ -77,7 +78,7 @@ async function receiveArchive(job: Job, order: ImportOrder, upload: Upload): Pro
   for await (const entry of readEntries(createByteReader(upload.content[Symbol.asyncIterator]()))) {
     const { name, type } = entry;
     if (type === 'directory') continue;
-    if (type !== 'file' || !/^backup\/(disk|index\.json|(snapshots|volumes)\/[^/]+)$/.test(name))
+    if (type !== 'file' || !isExportEntry(name))
       throw new Error(
         `it is not a Muster export: it has ${showName(name)}; "muster import" converts other formats`,
       );

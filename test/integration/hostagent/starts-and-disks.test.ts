@@ -15,6 +15,7 @@ import {
   createSnapshotAgent,
   type SnapshotAgentDeps,
 } from '../../../src/hostagent/snapshot/snapshot-agent.ts';
+import { SnapshotGroups } from '../../../src/hostagent/snapshot/snapshot-groups.ts';
 import type { StorageDriver, StorageStep } from '../../../src/hostagent/storage/driver.ts';
 import type { PoolRecord } from '../../../src/hostagent/storage/pool-agent.ts';
 import { restoreVolume, type RestoreVolumeDeps } from '../../../src/hostagent/volume/restore-volume.ts';
@@ -79,7 +80,10 @@ describe('hostagent: a start, and work that needs a disk at rest', () => {
     const told: string[] = [];
     const storage = {
       observe: () => ({ exists: true, volumes: [{ name: volumeIdOf(volume), rootfs: path }], snapshots: [] }),
-      apply: (_pool: unknown, { action }: StorageStep) => work.run().then(() => told.push(action)),
+      apply(_pool: unknown, step: StorageStep) {
+        const copy = () => work.run().then(() => void told.push(step.action));
+        return step.action === 'createSnapshot' ? step.writers?.pause(copy, { isAtomic: false }) : copy();
+      },
     } as unknown as StorageDriver; // all that is asked of it
     const pools = createRecordStore<PoolRecord>(directory);
     await pools.put('local', { uid: 'p1', source: directory, driver: 'dir' });
@@ -115,6 +119,7 @@ describe('hostagent: a start, and work that needs a disk at rest', () => {
       },
       snapshots: { get: () => snapshot },
       volumes: { get: () => volume },
+      profiles: { get: ignore },
       placed: { get: () => web },
       informers: { images: { get: ignore } },
       templates: { find: ignore },
@@ -124,6 +129,7 @@ describe('hostagent: a start, and work that needs a disk at rest', () => {
       bootOrder: { waitMs: () => 0, note: ignore },
       devices: { disk: { attach: () => [] } },
     } as unknown as ApplyPlanDeps & RestoreVolumeDeps & SnapshotAgentDeps; // likewise
+    const groups = new SnapshotGroups(deps as never);
     const id = locateSnapshot(snapshot)?.volume ?? '';
     return {
       clock,
@@ -132,7 +138,7 @@ describe('hostagent: a start, and work that needs a disk at rest', () => {
       told,
       work,
       readStatus: async () => (await deps.clusterApi.get(snapshots, snapshot.metadata, signal))?.status,
-      snapshot: () => createSnapshotAgent(deps)('default/one', signal),
+      snapshot: () => createSnapshotAgent({ ...deps, groups })('default/one', signal),
       restore: () =>
         restoreVolume(
           deps,
@@ -185,7 +191,7 @@ describe('hostagent: a start, and work that needs a disk at rest', () => {
       await member.start();
       member.work.end();
       await member.jobs.ended();
-      assert.deepEqual(member.told, ['start', 'createSnapshot', 'NotOneMoment']);
+      assert.deepEqual(member.told, ['start', 'createSnapshot', 'NotOneMoment', 'NotOneMoment']); // also on the source
     });
   }
 

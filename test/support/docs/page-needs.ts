@@ -3,6 +3,7 @@ import path from 'node:path';
 
 import { fillRootfs } from '../../../scripts/build-image.ts';
 import { describeNetwork } from '../../../scripts/lab/spec.ts';
+import { importDatabaseImage } from '../workloads/database.ts';
 import {
   addFastPool,
   addSpareHost,
@@ -26,6 +27,7 @@ import { busyboxLayer, login, startRegistry } from '../servers/registry.ts';
 /** What a page can ask for with `<!-- needs: … -->`, besides "3 members". */
 export const pageNeeds: ReadonlyMap<string, (stage: Stage) => Promise<void>> = new Map([
   ['image busybox', ({ cluster }: Stage) => applyImage(cluster)],
+  ['image postgres', ({ cluster }: Stage) => importDatabaseImage(cluster)],
   ['pool fast', addFastPool],
   ['checkout', linkCheckout],
   ['prompt on n1', moveToFirstHost],

@@ -1,3 +1,4 @@
+import { quoteForShell } from '../../../src/base/quote-for-shell.ts';
 import type { GuestHost } from './guest-host.ts';
 
 const dataDir = '/tmp/member';
@@ -12,5 +13,7 @@ export function useGuestMember({ image, run }: GuestHost) {
       timeout 300 sh -c 'until [ -d ${dataDir}/pools/local ]; do sleep 2; done' || { cat /tmp/log >&2; exit 1; }`);
     muster(`image import ${image.path} --alias busybox`);
   });
-  return { dataDir, muster };
+  const runWords = (words: readonly string[]): string =>
+    muster(`${words.map(quoteForShell).join(' ')} </dev/null`);
+  return { dataDir, muster, runWords };
 }

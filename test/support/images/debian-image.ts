@@ -21,6 +21,10 @@ export function provideDebianMachine(): Promise<string> {
   return provide(12, 'qcow2', ['--vm']);
 }
 
+export function provideDatabaseImage(): Promise<string> {
+  return provideDebianImage(['postgresql']);
+}
+
 async function provide(release: number, ending: string, options: readonly string[]): Promise<string> {
   const hash = createHash('sha256').update(options.join());
   for (const name of ['build-debian.ts', 'debian-machine.ts'])

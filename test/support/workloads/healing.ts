@@ -1,5 +1,12 @@
 import assert from 'node:assert/strict';
 
+import {
+  findProcessesIn,
+  findProcessesOf,
+  waitUntilGone,
+  sendSignal,
+} from '../../../scripts/lab/processes.ts';
+import type { LabMember } from '../../../scripts/lab/spec.ts';
 import { isTrue } from '../../../src/api/conditions.ts';
 import type { Instance } from '../../../src/api/generated/instance.ts';
 import { instances, members } from '../../../src/api/generated/resources.ts';
@@ -56,4 +63,13 @@ export function runningOn({ runs }: TestCluster, name: string): readonly string[
     .listRunning()
     .filter((run) => run.name === `default_${name}`)
     .map(({ member }) => member);
+}
+
+/** Kills musterd and its instances at once, as a power failure would. */
+export async function killHost(member: LabMember): Promise<void> {
+  const all = await Promise.all([findProcessesIn(member.namespace), findProcessesOf(member.dataDirectory)]);
+  for (const signal of ['SIGSTOP', 'SIGKILL'] as const)
+    for (const one of all.flat()) await sendSignal(one, signal);
+  for (const one of all.flat())
+    assert(await waitUntilGone(one, 20_000), `process ${one.pid} is still running`);
 }

@@ -1,0 +1,27 @@
+import { runMuster } from '../support/clients/run-muster.ts';
+import { useTestCluster } from '../support/cluster.ts';
+import { useDatabase } from '../support/workloads/use-database.ts';
+
+describe('smoke: PostgreSQL under load, with its log on btrfs and its data in a dir pool', function () {
+  this.timeout(900_000);
+  this.bail(true); // each case continues from the previous one
+  const cluster = useTestCluster({ name: 'smdb', subnet: 5, members: 3, hasTrash: true });
+  before(() => runMuster(cluster(), ['storage', 'create', 'fast', 'btrfs', 'size=4GiB']));
+  const { database, muster, exec, checkBackup, checkHealing, checkMove } = useDatabase(
+    cluster,
+    { scale: 1, files: 100 },
+    { root: 'fast', data: 'local' },
+  );
+
+  it('has its commits after a restore of a snapshot with volumes', async () => {
+    const expected = await database.mark();
+    await muster('snapshot db whole --with-volumes');
+    await muster('restore db whole');
+    await database.resume(exec(), expected);
+    await muster('delete db/whole');
+  });
+
+  it('has its commits after a restore from a backup', checkBackup);
+  it('has its commits after a healing from its standby copy', checkHealing);
+  it('loses no commit in a move', checkMove);
+});
