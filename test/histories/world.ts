@@ -74,6 +74,8 @@ export interface World {
   /** Users still reach a member that is cut off from the others. */
   setCutOff(member: string, isCutOff: boolean): Promise<void>;
   setPoolFull(member: string, isFull: boolean): Promise<void>;
+  /** Snapshots outlast the freeze of an instance with two disks. Only a simulation can do this. */
+  setPoolSlow?(member: string, isSlow: boolean): void;
   changeLeader(): Promise<void>;
   /** Resolves when the member has made that many more writes, before it has heard of the last one. */
   awaitWrites(member: string, count: number, signal: AbortSignal): Promise<void>;

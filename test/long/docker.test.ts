@@ -1,85 +1,84 @@
 import assert from 'node:assert/strict';
-import { execFileSync } from 'node:child_process';
-import { mkdirSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
-import { installDebian } from '../../scripts/lab/debian-tree.ts';
-import { isTrue } from '../../src/api/conditions.ts';
-import { clusters, images, instances } from '../../src/api/generated/resources.ts';
-import {
-  buildObject,
-  buildPlacedInstance,
-  createSurroundings,
-  getInstance,
-} from '../support/host/host-objects.ts';
-import { createTestHost, eventually, type TestAgent, type TestHost } from '../support/host/test-host.ts';
+import { mkdir } from 'node:fs/promises';
+import { runMuster } from '../support/clients/run-muster.ts';
+import { useTestCluster } from '../support/cluster.ts';
+import { eventually } from '../support/eventually.ts';
+import { provideDebianImage } from '../support/images/debian-image.ts';
+import { killHost, turnHealingOn, untilHeld } from '../support/workloads/healing.ts';
+import { runInside } from '../support/workloads/moves.ts';
 
-const longMs = 30 * 60_000;
-
-/** Debian's own packages in a container of ours, with the image of a container inside it made on the spot: no registry is asked. */
+// The container image is made inside the instance, so no registry is asked.
 describe('long: Docker in an instance', function () {
-  this.timeout(longMs);
-  let host: TestHost;
-  let agent: TestAgent;
-  const within = (...command: readonly string[]): string =>
-    host.run(
-      ...(['lxc-attach', '-P', join(host.dataDir, 'instances'), '-n', 'default_docks', '--'] as const),
-      ...command,
+  this.timeout(1_800_000);
+  this.bail(true); // each case continues from the previous one
+  const cluster = useTestCluster({
+    name: 'docker',
+    subnet: 116,
+    members: 3,
+    hasTrash: true,
+    prepare: turnHealingOn,
+  });
+  const muster = (line: string) => runMuster(cluster(), line.replace('~', cluster().directory).split(' '));
+  const patch = (what: string, spec: object, ...flags: readonly string[]) =>
+    cluster().tryKubectl(['patch', what, '--type=merge', '-p', JSON.stringify({ spec }), ...flags]);
+  const inside = (script: string) => runInside(cluster(), 'docks', script);
+  const untilDockerRuns = () =>
+    eventually('Docker', 120_000, async () =>
+      assert.equal(await inside('docker info -f {{.Driver}}'), 'btrfs\n'),
     );
 
-  before(async () => {
-    host = await createTestHost('docker');
-    const tree = join(host.dataDir, 'debian');
-    mkdirSync(tree);
-    const packages = ['docker.io', 'iptables', 'systemd-sysv', 'iproute2', 'busybox-static'];
-    await installDebian('bookworm', join(tree, 'rootfs'), packages);
-    writeFileSync(
-      join(tree, 'metadata.yaml'),
-      `architecture: ${process.arch === 'x64' ? 'x86_64' : 'aarch64'}\n`,
+  async function assertRunsContainer(): Promise<void> {
+    await untilDockerRuns();
+    assert.equal(
+      await inside('docker run --rm --memory=64m box /bin/busybox echo from inside'),
+      'from inside\n',
     );
-    const archive = join(host.dataDir, 'import', 'default', 'debian.tar');
-    execFileSync('tar', ['--numeric-owner', '-cf', archive, '-C', tree, 'metadata.yaml', 'rootfs']);
-    agent = await host.startAgent();
-    await createSurroundings(agent, '10.91.24.1/24', { driver: 'btrfs', size: '4GiB' });
-    const hostAccess = [{ instances: ['default/docks'], nesting: true }];
-    for (const [resource, object] of [
-      [clusters, buildObject('Cluster', 'cluster', { spec: { hostAccess } })],
-      [images, buildObject('Image', 'debian', { spec: { source: { file: 'debian.tar', member: 'm1' } } })],
-      [instances, buildPlacedInstance('docks', { image: 'debian', security: { nesting: true } })],
-    ] as const)
-      await agent.ask({ verb: 'create', resource, object });
-    await eventually(
-      () => getInstance(agent, 'docks'),
-      (seen) => isTrue(seen?.status, 'Running'),
-      longMs,
-    );
-  });
-
-  after(async () => {
-    await agent.stop();
-    host.dispose();
-  });
+  }
 
   it('runs a container', async () => {
-    const isUp = (): boolean => {
-      try {
-        within('docker', 'info');
-        return true;
-      } catch {
-        return false;
-      }
-    };
-    await eventually(isUp, (up) => up, 120_000);
-    within('sh', '-c', 'tar -C / -c bin/busybox | docker import - box');
-    const said = within(
-      'docker',
-      'run',
-      '--rm',
-      '--memory=64m',
-      'box',
-      '/bin/busybox',
-      'echo',
-      'from inside',
+    await muster(
+      `image import ${await provideDebianImage(['docker.io', 'iptables', 'busybox-static'])} --alias debian`,
     );
-    assert.equal(said, 'from inside\n');
+    await muster('storage create fast btrfs size=6GiB');
+    await patch('cluster/cluster', { hostAccess: [{ instances: ['default/docks'], nesting: true }] });
+    await muster('launch debian docks --target n1 --storage fast -c security.nesting=true');
+    await untilDockerRuns();
+    await inside('tar -C / -c bin/busybox | docker import - box');
+    await assertRunsContainer();
+  });
+
+  it('is warned of a move to a pool without subvolumes', async () => {
+    const spec = { moveToPool: 'local', devices: { root: { disk: { pool: 'local' } } } };
+    assert.match(
+      (await patch('instance/docks', spec, '--dry-run=server')).stderr,
+      /in pool local, nested btrfs subvolumes/,
+    );
+  });
+
+  it('runs one after a move', async () => {
+    await muster('move docks --target n2');
+    await assertRunsContainer();
+  });
+
+  it('runs one after the restore of a snapshot, and of a backup', async () => {
+    await muster('snapshot docks one');
+    await muster('restore docks one');
+    await assertRunsContainer();
+    await mkdir(`${cluster().directory}/backups`);
+    await muster('backup create nightly ~/backups --member n1');
+    await muster('backup run nightly');
+    await muster('backup restore ~/backups --instance docks --overwrite');
+    await assertRunsContainer();
+  });
+
+  it('runs one after a healing', async () => {
+    await patch('instance/docks', { standby: { everySeconds: 3_600, member: 'n3' } });
+    await cluster().kubectl(['wait', '--for=condition=Healable', 'instance/docks', '--timeout=5m'], {
+      timeoutMs: 310_000,
+    });
+    await untilHeld(cluster(), 'docks', (member) => member === 'n2');
+    await killHost(cluster().lab.member(2));
+    await untilHeld(cluster(), 'docks', (member) => member === 'n3');
+    await assertRunsContainer();
   });
 });

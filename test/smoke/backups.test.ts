@@ -1,10 +1,12 @@
 import assert from 'node:assert/strict';
+import { mkdir } from 'node:fs/promises';
 import { instances } from '../../src/api/generated/resources.ts';
 import { nicHwaddr } from '../../src/api/instance/device-names.ts';
+import { usePrompt } from '../support/clients/prompt.ts';
 import { clusterTimeoutMs, useTestCluster } from '../support/cluster.ts';
 import { restoreOnNewHosts } from '../support/clusters/restore-cluster.ts';
 import { eventually } from '../support/eventually.ts';
-import { applyImage, waitUntilReady } from '../support/workloads/instances.ts';
+import { applyImage, waitUntilReady, buildInstance, buildList } from '../support/workloads/instances.ts';
 import { runInside } from '../support/workloads/moves.ts';
 import { useBackedUpInstance } from '../support/workloads/restores.ts';
 
@@ -98,5 +100,32 @@ describe('smoke: backups of real disks', function () {
     await waitUntilReady(cluster(), ['web']);
     assert.equal((await cluster().get(instances, 'web')).status?.member, 'n1');
     assert.deepEqual(await describeDisks('web'), held.disks);
+  });
+});
+
+describe('smoke: a drill of an instance with a dependency', function () {
+  this.timeout(clusterTimeoutMs);
+  const cluster = useTestCluster({ name: 'drildep', subnet: 117, members: 1, prepare: applyImage });
+  const { muster, inside } = usePrompt(cluster);
+
+  it('starts the dependency first, with their shared volume', async () => {
+    await muster('volume create local run');
+    const devices = { run: { type: 'disk', disk: { path: '/srv', volume: 'run' } } } as const;
+    await cluster().apply(
+      buildList([
+        buildInstance('db', { devices, backup: { drillCommand: ['touch', '/srv/socket'] } }),
+        buildInstance('app', {
+          devices,
+          boot: { after: ['db'] },
+          backup: { drillCommand: ['test', '-e', '/srv/socket'] },
+        }),
+      ]),
+    );
+    await waitUntilReady(cluster(), ['app']);
+    await mkdir(`${cluster().directory}/backups`);
+    await muster('backup create nightly ~/backups --drill @yearly --backup-format full');
+    await muster('backup run nightly');
+    assert.match(await muster('backup drill nightly'), /^default\/app passed .*it started after db$/m);
+    assert.equal(await inside('app', 'ls /srv'), '');
   });
 });

@@ -158,4 +158,10 @@ describe('smoke: a standby takes over when it has switched the leader off', func
     await untilSaid(/^Armed/);
     assertNeverTwice(open(), 'web');
   });
+
+  it('is no longer armed when a clean shutdown has ended', async () => {
+    await runMuster(open().a, ['cluster', 'shutdown', '--yes']);
+    await wire('down');
+    await untilSaid(/^NothingToTakeOver/);
+  });
 });

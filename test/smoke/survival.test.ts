@@ -154,6 +154,7 @@ describe('smoke: what the cluster survives', function () {
     const { code, stdout, stderr } = await done;
     assert.match(`${code} ${stdout}`, /^0 The cluster is shut down/, stderr);
     await untilSays('db', 'Ready', /^False ClusterShutdown/);
+    assert((await cluster().get(instances, 'db')).status?.standby?.copy?.shutdown !== undefined);
     assert.match((await attempt('doctor')).stdout, /shutdown +the hosts may be powered off/);
     const { shutdown } = (await cluster().get(clusters, 'cluster')).spec ?? {};
     await muster('cluster shutdown --cancel');

@@ -5,6 +5,7 @@ import { listCopiedDisks, nameRound } from '../../../src/api/healing/standby.ts'
 import { locateSnapshot } from '../../../src/hostagent/snapshot/locate-snapshot.ts';
 import { nameSnapshot } from '../../../src/hostagent/storage/content/tree-entries.ts';
 import type { Observer } from '../record/observer.ts';
+import { type Span } from '../record/recording.ts';
 import type { World } from '../world.ts';
 
 interface Report {
@@ -14,9 +15,9 @@ interface Report {
 }
 
 /** Guarantee 8: the disks of a copy that is reported as sound had these contents at one and the same moment. */
-export function checkCaptures({ observer, captures }: World): readonly string[] {
+export function checkCaptures({ observer, captures }: World, backups: readonly Span[]): readonly string[] {
   const changes = observer.listChanges(snapshots);
-  return listReports(observer).flatMap(({ atMs, names }) => {
+  return listReports(observer, backups).flatMap(({ atMs, names }) => {
     const parts = names.flatMap((name) => {
       const snapshot = changes.findLast((one) => one.name === name && one.atMs <= atMs && one.after)?.after;
       const place = snapshot && locateSnapshot(snapshot);
@@ -32,10 +33,14 @@ export function checkCaptures({ observer, captures }: World): readonly string[] 
   });
 }
 
-/** Backups, Transfers and rollback points report what their Snapshots do. Every standby copy counts as sound. */
-function listReports(observer: Observer): readonly Report[] {
-  const ofSnapshots = observer.listChanges(snapshots).flatMap(({ atMs, before, after }) => {
-    const isSound = ['Hooks', 'Instant'].includes(after?.status?.capture?.consistency ?? '');
+/** Every standby copy counts as sound, and so does each Snapshot of a complete backup. */
+function listReports(observer: Observer, backups: readonly Span[]): readonly Report[] {
+  const ofSnapshots = observer.listChanges(snapshots).flatMap(({ atMs, name, before, after }) => {
+    const isSaved =
+      name.includes('.backup-tmp-') &&
+      after?.status?.takenAt !== undefined &&
+      backups.some(({ startMs, endMs }) => startMs < atMs && atMs < endMs);
+    const isSound = isSaved || ['Hooks', 'Instant'].includes(after?.status?.capture?.consistency ?? '');
     return after && isSound && before?.status?.takenAt === undefined
       ? { atMs, names: readGroup(after) ?? [] }
       : [];

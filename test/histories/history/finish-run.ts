@@ -23,7 +23,7 @@ export async function finishRun(run: Run, steps: Promise<unknown>): Promise<void
   }
   const isAtRest = recording.violations.length === 0 && (await converge(run, true));
   run.killCommands();
-  for (const message of checkCaptures(world)) run.report(8, 'torn copy', message);
+  for (const message of checkCaptures(world, recording.backups)) run.report(8, 'torn copy', message);
   if (!isAtRest) return;
   await run.accessDisks(false);
   readInPools(run);

@@ -34,6 +34,7 @@ export class Kernel {
   /** The ACLs and forwards in force, by network. */
   readonly policies = new Map<string, NetworkPolicies | undefined>();
   isPoolFull = false;
+  isPoolSlow = false;
   /** A freeze ends with the daemon that asked for it. */
   readonly #freezes = new Set<{ readonly name: string; readonly daemon: Daemon }>();
   readonly #machine: Machine;
@@ -159,13 +160,13 @@ export class Kernel {
     };
   }
 
-  /** Guests write before each disk is taken, so a missing freeze always shows. A few copies outlast the freeze. */
+  /** Guests write before each disk is taken, so a missing freeze always shows. */
   #watchCapture(step: StorageStep): StorageStep {
     if (step.action !== 'createSnapshot' || step.writers === undefined) return step;
     const { writers } = step;
     const pause: Writers['pause'] = (fix, how) =>
       writers.pause(async () => {
-        await systemClock.sleep(this.#site.random.next() < 0.01 ? 100_000 : this.#drawMs(200));
+        await systemClock.sleep((this.isPoolSlow ? 65_000 : 0) + this.#drawMs(200));
         this.#writeInOrder();
         await fix();
         this.#site.onCapture(this.#machine.name, nameSnapshot(step));

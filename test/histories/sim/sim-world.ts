@@ -164,6 +164,10 @@ export class SimWorld implements World {
     return Promise.resolve();
   }
 
+  setPoolSlow(member: string, isSlow: boolean): void {
+    this.#find(member).kernel.isPoolSlow = isSlow;
+  }
+
   changeLeader(): Promise<void> {
     const others = this.raft.listCandidates().filter((one) => one !== this.raft.leader);
     if (others.length > 0) this.raft.elect(this.#random.pick(others));

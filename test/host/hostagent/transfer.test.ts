@@ -29,8 +29,9 @@ import {
   transferOnce,
   type TransferEnd,
 } from '../../support/contracts/transfer-contract.ts';
-import { describeWholeDisk } from '../../support/contracts/whole-disk-contract.ts';
+import { cases, describeTree, describeWholeDisk } from '../../support/contracts/whole-disk-contract.ts';
 import { mountSmallDisk } from '../../support/disks/small-disk.ts';
+import { elapse } from '../../support/elapse.ts';
 import { createTestHost, type TestHost } from '../../support/host/test-host.ts';
 
 const signal = new AbortController().signal;
@@ -199,14 +200,34 @@ describe('host: hostagent: transfers', function () {
     );
   });
 
-  it('brings the files of subvolumes that were made inside, which a stream leaves out', async () => {
+  it('brings the subvolumes that were made inside, which a stream leaves out', async () => {
     await using pair = await prepare(
       'btrfs',
       'btrfs',
       'btrfs subvolume create inner; echo kept >inner/letter',
     );
     await transferOnce(pair.from, pair.to, false);
-    assert.equal(await runInVolume(pair.to, received, 'cat inner/letter'), 'kept\n');
+    assert.equal(await runInVolume(pair.to, received, 'cat inner/letter; stat -c %i inner'), 'kept\n256\n');
+  });
+
+  it('captures in a dir pool each change that was made between the first pass and the freeze', async () => {
+    const fill = `${cases[0]?.script} mkdir tree gone linked; touch tree/a gone/a linked/a file; echo old | tee same >moved; yes | head -c 5M >large`;
+    const change = `touch -r same stamp; echo new >same; touch -r stamp same; mv moved tree/a; echo new | dd of=large conv=notrunc status=none
+      rm -r gone file linked top/link; mkdir file top/link; touch file/a gone top/link/a; ln -s tree linked; ln top/plain third; chmod 700 tree`;
+    await using pair = await prepare('dir', 'dir', fill);
+    const { driver, pool } = pair.from;
+    // Recent files are always copied again.
+    await elapse(5_100, 'expiry');
+    const writers = {
+      wantsPrecopy: true,
+      pause: (fix: () => Promise<void>) => runInVolume(pair.from, sent, change).then(fix),
+    };
+    await driver.apply(pool, { action: 'createSnapshot', volume: sent, snapshot: 's', writers }, signal);
+    const read = () => runInVolume(pair.from, sent, `${describeTree} cksum same large tree/a`);
+    const frozen = await read();
+    await runInVolume(pair.from, sent, 'find . -mindepth 1 -delete');
+    await driver.apply(pool, { action: 'restoreSnapshot', volume: sent, snapshot: 's' }, signal);
+    assert.equal(await read(), frozen);
   });
 
   it('replaces by files the state of a TPM that a stream has brought', async () => {

@@ -56,7 +56,7 @@ export function useDatabase(
   async function checkBackup(): Promise<void> {
     await mkdir(`${cluster().directory}/backups`);
     await muster('backup create nightly ~/backups --member n1');
-    await checkCopy('backup run nightly', 'backup restore --instance db --as result');
+    await checkCopy('backup run nightly', 'backup restore ~/backups --instance db --as result');
     assert.match(await muster('backup points --instance db'), /one instant/);
   }
 

@@ -28,7 +28,7 @@ const exceptions = {
 describe('api/capture: one capture', () => {
   it('is imported by every module that creates Snapshots of a disk in use', () => {
     const creators = listFiles(
-      /[cC]reate(?!Informer|Index)\w*\(\s*([\w.]+,\s+)?snapshots,|kind: snapshots\.kind|kind \} = snapshots;/,
+      /[cC]reate(?!Informer|\w*Index)\w*\(\s*([\w.]+,\s+)?snapshots,|kind: snapshots\.kind|kind \} = snapshots;/,
     );
     const users = listFiles(/\bbuild(Group)?Capture\(/);
     assert.deepEqual(

@@ -5,7 +5,7 @@ import { listWanted, type Selection } from '../../../src/backup/list-wanted.ts';
 import { listExpired } from '../../../src/backup/retention.ts';
 import { buildImage, buildInstance, buildVolume } from '../../support/build-objects.ts';
 
-/** Newest first: C is complete, P partial, U unfinished; s is of another schedule, c of another cluster. */
+/** Newest first: C is complete, P partial, T torn, U unfinished; s is of another schedule, c of another cluster. */
 function buildLabels(letters: string): readonly BackupLabel[] {
   return letters.split('').map((letter, at) => ({
     format: labelFormats.Full,
@@ -14,7 +14,8 @@ function buildLabels(letters: string): readonly BackupLabel[] {
     isEncrypted: false,
     clusterId: letter === 'c' ? 'other' : 'own',
     schedule: letter === 's' ? 'other' : 'own',
-    state: letter === 'P' ? 'Partial' : letter === 'U' ? 'Unfinished' : 'Complete',
+    consistency: letter === 'T' ? 'Torn' : undefined,
+    state: 'PT'.includes(letter) ? 'Partial' : letter === 'U' ? 'Unfinished' : 'Complete',
   }));
 }
 
@@ -38,6 +39,8 @@ describe('backup: retention', () => {
     ['PPPCC', 2, '2'],
     ['CPC', 1, '12'],
     ['CPCP', 2, '3'],
+    ['TTC', 1, '1'],
+    ['TTP', 1, '1'],
     ['CUC', 2, '1'],
     ['CscC', 1, '3'],
   ] as const)

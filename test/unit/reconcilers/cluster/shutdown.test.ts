@@ -39,6 +39,7 @@ describe('a shutdown of the cluster', () => {
       instances: [],
       bootOf: ({ spec }) => bootSettings(spec.boot ?? {}),
       outdatedRequest: undefined,
+      findCopyProblem: () => undefined,
       nowMs: 0,
       ...facts,
     });
@@ -58,6 +59,20 @@ describe('a shutdown of the cluster', () => {
     assert.equal(
       plan('StoppingInstances', { instances: [...instances, waiting] }).hold,
       'app,theirs,waiting',
+    );
+  });
+
+  it('waits for the last standby copy, and reports one that cannot be made', () => {
+    const withCopy = (shutdown?: string) => {
+      const standby = { member: 'b', pool: 'local', copy: { serial: 1, at: formatTimestamp(0), shutdown } };
+      const db = instance('db', 0, { pid: undefined, heldForShutdown: true, standby });
+      return [{ ...db, spec: { ...db.spec, standby: { everySeconds: 60 } } }];
+    };
+    assert.equal(plan('StoppingInstances', { instances: withCopy() }).state, 'StoppingInstances');
+    assert.equal(plan('StoppingInstances', { instances: withCopy('r') }).state, 'ClosingPools');
+    assert.deepEqual(
+      plan('StoppingInstances', { instances: withCopy(), findCopyProblem: () => 'b is offline' }).problems,
+      ['the standby copy of default/db lacks its last writes: b is offline'],
     );
   });
 

@@ -31,68 +31,79 @@ const healed = { healed: { from: 'off', epoch: 1, at: '', disk: 'Standby' } } as
 
 describe('reconcilers/healing/standby', () => {
   // Afterwards: the member, the copy that it has, the next one, the condition.
-  const cases: readonly (readonly [string, Partial<InstanceStandby> | undefined, InstanceStatus, string])[] =
+  const cases: readonly (readonly [
+    string,
+    Partial<InstanceStandby> | undefined,
+    InstanceStatus,
+    string,
+    object?,
+  ])[] = [
+    ['begins on a member without a stray of it', {}, {}, 'b,,1,NoCopy'],
+    ['waits for its disk', {}, { imageDigest: undefined }, ',,,NoCopy'],
+    ['copies no shared disk', {}, { sharedPool: 'common' }, ',,,NoCopy'],
+    ['rests between two copies', {}, copied('b', 59), 'b,4,,Fresh'],
+    ['asks for the next one', {}, copied('b', 60), 'b,4,5,Fresh'],
+    ['says when it is too old', { maxAgeSeconds: 90 }, copied('b', 91), 'b,4,5,TooOld'],
+    ['waits for a member that is away', {}, copied('off', 420), 'off,4,,Fresh'],
+    ['takes another when that copy is too old', {}, copied('off', 421), 'b,4@off,5,TooOld'],
+    ['keeps what it has while the named member cannot', { member: 'off' }, copied('b', 1), 'b,4,,Fresh'],
+    ['takes another when it has moved to its copy', { member: 'a' }, copied('a', 1), 'b,,1,NoCopy'],
     [
-      ['begins on a member without a stray of it', {}, {}, 'b,,1,NoCopy'],
-      ['waits for its disk', {}, { imageDigest: undefined }, ',,,NoCopy'],
-      ['copies no shared disk', {}, { sharedPool: 'common' }, ',,,NoCopy'],
-      ['rests between two copies', {}, copied('b', 59), 'b,4,,Fresh'],
-      ['asks for the next one', {}, copied('b', 60), 'b,4,5,Fresh'],
-      ['says when it is too old', { maxAgeSeconds: 90 }, copied('b', 91), 'b,4,5,TooOld'],
-      ['waits for a member that is away', {}, copied('off', 420), 'off,4,,Fresh'],
-      ['takes another when that copy is too old', {}, copied('off', 421), 'b,4@off,5,TooOld'],
-      ['keeps what it has while the named member cannot', { member: 'off' }, copied('b', 1), 'b,4,,Fresh'],
-      ['takes another when it has moved to its copy', { member: 'a' }, copied('a', 1), 'b,,1,NoCopy'],
-      [
-        'changes nothing while its own member is away',
-        { member: 'a' },
-        { ...copied('b', 99), member: 'off' },
-        'b,4,,Fresh',
-      ],
-      [
-        'keeps the copy while another member makes its first',
-        { member: 'b' },
-        copied('littered', 1),
-        'b,4@littered,5,Fresh',
-      ],
-      [
-        'goes back to the member that still has it',
-        { member: 'b' },
-        copied('littered', 1, 'b'),
-        'b,4,,Fresh',
-      ],
-      [
-        'keeps it when it has moved to the new member',
-        {},
-        copied('a', 1, 'littered'),
-        'b,4@littered,5,Fresh',
-      ],
-      ['forgets it when it has moved to the former one', {}, copied('b', 1, 'a'), 'b,,1,NoCopy'],
-      ['forgets it with a member that is gone', {}, copied('b', 1, 'gone'), 'b,,1,NoCopy'],
-      ['renews it after a rebuild', {}, { ...copied('b', 1), rebuilt: 'now' }, 'b,4,5,Superseded'],
-      [
-        'renews it after a restore',
-        {},
-        { ...copied('b', 1), restored: { snapshot: 's' } },
-        'b,4,5,Superseded',
-      ],
-      ['gives the copy up with the wish', undefined, copied('b', 1), ',,,'],
-      ['but not while a healing needs it', undefined, { ...copied('a', 1), ...healed }, 'a,4,,'],
-      [
-        'goes on after the healing',
-        {},
-        { ...copied('a', 1), ...healed, conditions: [buildCondition('Prepared')] },
-        'b,,1,NoCopy',
-      ],
-    ];
-  for (const [name, desired, status, want] of cases) {
+      'changes nothing while its own member is away',
+      { member: 'a' },
+      { ...copied('b', 99), member: 'off' },
+      'b,4,,Fresh',
+    ],
+    [
+      'keeps the copy while another member makes its first',
+      { member: 'b' },
+      copied('littered', 1),
+      'b,4@littered,5,Fresh',
+    ],
+    ['goes back to the member that still has it', { member: 'b' }, copied('littered', 1, 'b'), 'b,4,,Fresh'],
+    ['keeps it when it has moved to the new member', {}, copied('a', 1, 'littered'), 'b,4@littered,5,Fresh'],
+    ['forgets it when it has moved to the former one', {}, copied('b', 1, 'a'), 'b,,1,NoCopy'],
+    ['forgets it with a member that is gone', {}, copied('b', 1, 'gone'), 'b,,1,NoCopy'],
+    ['renews it after a rebuild', {}, { ...copied('b', 1), rebuilt: 'now' }, 'b,4,5,Superseded'],
+    ['renews it after a restore', {}, { ...copied('b', 1), restored: { snapshot: 's' } }, 'b,4,5,Superseded'],
+    [
+      'is incomplete while a volume has a second user',
+      {},
+      copied('b', 1),
+      'b,4,,Incomplete',
+      { strandedVolumes: ['data'] },
+    ],
+    [
+      'makes a last copy in a shutdown',
+      {},
+      { ...copied('b', 1), heldForShutdown: true },
+      'b,4,5,Fresh',
+      { shutdown: 'r' },
+    ],
+    [
+      'makes that copy only after the stop',
+      {},
+      { ...copied('b', 1), heldForShutdown: true, pid: 7 },
+      'b,4,,Fresh',
+      { shutdown: 'r' },
+    ],
+    ['gives the copy up with the wish', undefined, copied('b', 1), ',,,'],
+    ['but not while a healing needs it', undefined, { ...copied('a', 1), ...healed }, 'a,4,,'],
+    [
+      'goes on after the healing',
+      {},
+      { ...copied('a', 1), ...healed, conditions: [buildCondition('Prepared')] },
+      'b,,1,NoCopy',
+    ],
+  ];
+  for (const [name, desired, status, want, more] of cases) {
     it(name, () => {
       const { findPlace, members } = createPlacementWorld(hosts);
       const web = buildInstance('web', {
         spec: { standby: desired && { everySeconds: 60, ...desired } },
         status: { member: 'a', epoch: 1, imageDigest: 'd', ...status },
       });
-      const facts = { findPlace, nowMs, localPool: 'local', volumes: [], listMembers: () => hosts };
+      const facts = { findPlace, nowMs, localPool: 'local', volumes: [], listMembers: () => hosts, ...more };
       const { standby, problem } = planStandby(web, { ...facts, getMember: (one) => members.get(one) });
       const said = describeStandby({ ...web, status: { ...web.status, standby } }, problem, facts);
       const copy = [standby?.copy?.serial, standby?.former?.member].filter(Boolean).join('@');
