@@ -1,5 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import { basename, dirname, resolve } from 'node:path';
+import { findFlaw } from '../api/capture/consistency.ts';
 import { formatTimestamp } from '../api/formats/timestamp.ts';
 import { compareText } from '../base/compare-text.ts';
 import { BackupDirectory } from './backup-directory.ts';
@@ -42,14 +43,17 @@ export async function listBackups(
 }
 
 /**
- * Chooses among a destination's backups, given newest first: the named one, else the newest complete one, else the newest.
+ * Chooses among a destination's backups, given newest first: the named one, else the newest complete one, else the newest that is not torn, else the newest.
  * Backups with all disks are preferred.
  */
 export function chooseBackup(labels: readonly BackupLabel[], id: string | undefined): BackupLabel {
   const usable = labels.filter((one) => one.state !== 'Unfinished' && (id ?? one.id) === one.id);
   const whole = usable.filter(({ isSelective }) => isSelective !== true);
   const preferred = whole.length > 0 ? whole : usable;
-  const chosen = preferred.find(({ state }) => state === 'Complete') ?? preferred[0];
+  const chosen =
+    preferred.find(({ state }) => state === 'Complete') ??
+    preferred.find((one) => findFlaw(one) === undefined) ??
+    preferred[0];
   const advice = '"muster backup list PLACE" lists the backups';
   if (chosen === undefined)
     throw new Error(`no completed backup found${id === undefined ? '' : ` with the ID ${id}`}; ${advice}`);

@@ -1,6 +1,6 @@
 import { apiError } from '../api/api-error.ts';
 import { withoutVolumes } from '../api/capture/consistency.ts';
-import { hasVolumes } from '../api/capture/with-volumes.ts';
+import { findMissingPart } from '../api/capture/with-volumes.ts';
 import { carryMarks } from '../api/carry-marks.ts';
 import { isTrue } from '../api/conditions.ts';
 import { diskEntry, maxIndexBytes, snapshotEntry, type ExportIndex } from '../api/formats/export-index.ts';
@@ -43,8 +43,8 @@ export async function* exportArchive(
   const chosen = all.find((one) => shortNameOf(one) === at);
   if (at !== undefined && chosen === undefined)
     throw apiError('NotFound', `${nameSource(of)} has no ready snapshot ${at}`);
-  if (withVolumes && chosen !== undefined && !hasVolumes(chosen))
-    throw apiError('BadRequest', `snapshot ${chosen.metadata.name} was taken without volumes`);
+  const missing = withVolumes && chosen !== undefined ? findMissingPart(chosen) : undefined;
+  if (missing !== undefined) throw apiError('BadRequest', missing);
   const subject = await readSubject(client, of, chosen);
   const earlier = chosen === undefined ? all : all.slice(0, all.indexOf(chosen));
   const taken = earlier.filter((one) => withSnapshots && !isLxdBackup(one));

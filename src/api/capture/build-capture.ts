@@ -86,8 +86,16 @@ export function buildGroupCapture(
   return parts.map((part) => ({ ...part, spec: { ...part.spec, group } }));
 }
 
+function findRules({ labels = {} }: Snapshot['metadata']): Rules | undefined {
+  return Object.values<Rules>(purposes).find(({ label }) => label !== undefined && label in labels);
+}
+
+/** Whether a backup, a rollout, a standby copy or a Transfer deletes the Snapshot when it ends. */
+export function hasOwner(metadata: Snapshot['metadata']): boolean {
+  return findRules(metadata) !== undefined;
+}
+
 /** A user's own `spec.group` runs the commands in `spec.backup`, as a backup does. */
-export function runsHooks({ metadata: { labels = {} }, spec }: Snapshot): boolean {
-  const rules = Object.values<Rules>(purposes).find(({ label }) => label !== undefined && label in labels);
-  return spec.group !== undefined && (rules === undefined || rules.hasHooks === true);
+export function runsHooks({ metadata, spec }: Snapshot): boolean {
+  return spec.group !== undefined && (!hasOwner(metadata) || findRules(metadata)?.hasHooks === true);
 }

@@ -2,6 +2,7 @@
 import type { InstanceDevice } from '../generated/instance.ts';
 import type { Snapshot, SnapshotStatusCapture } from '../generated/snapshot.ts';
 import type { StorageVolume } from '../generated/storage-volume.ts';
+import { hasOwner } from './build-capture.ts';
 
 /** The condition of such a Snapshot that reports whether those of its volumes could be created. */
 export const volumesRequestedCondition = 'VolumesRequested';
@@ -23,6 +24,20 @@ export function isWritable(volume: StorageVolume | undefined): boolean {
 
 export function listVolumeParts(snapshot: Snapshot | undefined): readonly VolumePart[] {
   return (snapshot?.status?.capture ?? snapshot?.spec.capture)?.volumes ?? [];
+}
+
+/** Tells a part, which may have come from another cluster or the trash, from a later Snapshot with its name. */
+export function isVolumePart({ metadata, spec }: Snapshot): boolean {
+  const hasOrigin = (spec.partOf ?? spec.from ?? spec.renamedFrom) !== undefined;
+  return spec.of.kind === 'StorageVolume' && hasOrigin && !hasOwner(metadata);
+}
+
+/** Returns why the snapshot cannot stand for the whole instance. */
+export function findMissingPart(snapshot: Snapshot): string | undefined {
+  const { name } = snapshot.metadata;
+  const [missing] = snapshot.status?.capture?.missingVolumes ?? [];
+  if (!hasVolumes(snapshot)) return `snapshot ${name} was taken without volumes`;
+  return missing === undefined ? undefined : `snapshot ${name} lacks volume ${missing}`;
 }
 
 /** Whether a restore of the snapshot has to bring back volumes too. */

@@ -45,7 +45,12 @@ import { admitRestorePoint } from './restore-point.ts';
 import { admitRestriction } from './restriction.ts';
 import { admitEphemeral, admitSettingTexts } from './settings.ts';
 import { admitSharing } from './sharing.ts';
-import { admitSnapshotRename, admitSnapshotSettings, admitSpecRestore } from './snapshot.ts';
+import {
+  admitSnapshotRename,
+  admitSnapshotSettings,
+  admitSpecRestore,
+  admitVolumeParts,
+} from './snapshot.ts';
 import { admitRepeatedRequest, admitStaleRequest } from './stale-request.ts';
 import { admitStateChange } from './state-change.ts';
 import { admitTrashItem } from './trash-item.ts';
@@ -103,6 +108,7 @@ const rules: readonly AdmissionRule[] = [
   admitExcusedSnapshot,
   admitSnapshotSettings,
   admitSpecRestore,
+  admitVolumeParts,
   admitNotifier,
   admitOwnEvent,
   admitMessages,

@@ -193,6 +193,7 @@ export const novelties: readonly Novelty[] = [
   [5, namespaces, 'metadata', 'annotations', /^muster\.dev\/shares-(images|profiles)$/],
   [6, snapshots, 'spec', 'withVolumes'],
   [6, snapshots, 'spec', 'partOf'],
+  [6, snapshots, 'spec', 'capture', 'volumes'],
   [6, operations, 'spec', 'withVolumes'],
   [6, backupRestores, 'spec', 'snapshot'],
   [6, instanceSets, 'spec', 'updateStrategy', 'withVolumes'],

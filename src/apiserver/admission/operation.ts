@@ -59,6 +59,8 @@ export const admitOperation: AdmissionRule = (request, deps) => {
     name: nameTarget(after.spec),
   });
   const isController = user.groups.includes(controllersGroup);
+  // A client that replaces the Operation may not know of this default.
+  const updated = { ...(before?.spec.withVolumes === true && { withVolumes: true }), ...after.spec };
   const causes =
     before === undefined
       ? [
@@ -66,9 +68,12 @@ export const admitOperation: AdmissionRule = (request, deps) => {
           ...checkTarget(after, target, view),
           ...checkRestoredSettings(after, target, view),
         ]
-      : checkUpdate(before.spec, after.spec);
+      : checkUpdate(before.spec, updated);
   if (causes.length > 0) throw invalidObject(served, place.name, causes);
-  if (before !== undefined) return undefined;
+  if (before !== undefined)
+    return updated.withVolumes === after.spec.withVolumes
+      ? undefined
+      : { object: { ...after, spec: updated } };
   const finalizers = [...new Set([...(after.metadata.finalizers ?? []), operationFinalizer])];
   const status = {
     phase: 'Pending',

@@ -61,6 +61,19 @@ export const admitSnapshotSettings: AdmissionRule = (request, deps) => {
   return settings === given ? undefined : { object: { ...after, spec: { ...after.spec, settings } } };
 };
 
+/** The cluster deletes the Snapshots in `spec.capture.volumes`, so their list needs that permission. */
+export const admitVolumeParts: AdmissionRule = (
+  { kind, object, place, stored, subresource, user },
+  { authorizer },
+) => {
+  if (kind.prefix !== prefix || subresource !== undefined) return undefined;
+  const [before, after] = [stored, object].map((one) => valueAt(one, ['spec', 'capture', 'volumes']));
+  if (after === undefined || isDeepStrictEqual(before, after)) return undefined;
+  const common = { group: musterGroup, namespace: place.namespace ?? '' };
+  checkRight(authorizer, user, { ...common, verb: 'delete', resource: snapshots.plural });
+  return undefined;
+};
+
 /** Returns the source's settings, if this is a lasting snapshot of its current disk and the creator may read the source. */
 function readSettings(
   { place, user }: AdmissionRequest,

@@ -1,6 +1,6 @@
 import { ignoreReasons } from '../../api/api-error.ts';
 import { secrets } from '../../api/builtin.ts';
-import { isTorn } from '../../api/capture/consistency.ts';
+import { findFlaw } from '../../api/capture/consistency.ts';
 import { findCondition } from '../../api/conditions.ts';
 import { wantsRunning } from '../../api/defaults.ts';
 import type { BackupRestoreOf } from '../../api/generated/backup-restore.ts';
@@ -125,7 +125,7 @@ async function openNewestWith(
       signal,
     );
     if (!hasSubject(backup.index, of)) continue;
-    const torn = backup.index.items.filter(({ capture }) => isTorn(capture));
+    const torn = backup.index.items.filter(({ capture }) => findFlaw(capture) !== undefined);
     if (hasSubject({ ...backup.index, items: torn, missing: [] }, of))
       throw new Error(
         `${describeOf(of)} is torn in the newest backup, ${id}, so choose a backup with --id; ${advice}`,

@@ -1,4 +1,4 @@
-import { combineCaptures, describeCapture, isTorn } from '../../api/capture/consistency.ts';
+import { combineCaptures, describeCapture, findFlaw } from '../../api/capture/consistency.ts';
 import {
   countPointItems,
   findPointItem,
@@ -137,7 +137,7 @@ function choosePoint(
     throw new Error(
       `${nameSource(of)} is missing from backup ${newest.metadata.name}, so choose another with --id; ${advice}`,
     );
-  if (id === undefined && isTorn(findPointItem(newest, of)?.capture))
+  if (id === undefined && findFlaw(findPointItem(newest, of)?.capture) !== undefined)
     throw new Error(
       `${nameSource(of)} is torn in backup ${newest.metadata.name}, so choose a backup with --id; ${advice}`,
     );

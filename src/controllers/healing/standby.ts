@@ -7,6 +7,7 @@ import { findCondition, setCondition } from '../../api/conditions.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import { instances, snapshots } from '../../api/generated/resources.ts';
 import type { Snapshot } from '../../api/generated/snapshot.ts';
+import { expandPresent } from '../../api/instance/expand-instance.ts';
 import { clusterName } from '../../api/names.ts';
 import { keyBeside } from '../../api/resource.ts';
 import { listCopiedDisks, nameRound, freshCondition } from '../../api/healing/standby.ts';
@@ -141,7 +142,11 @@ function buildSnapshots({ informers }: World, instance: Instance, nowMs: number)
   if (next === undefined) return [];
   const { name: owner, namespace = 'default' } = instance.metadata;
   const [request, disks] = [{ ...nameRound(next), namespace, owner, nowMs }, listCopiedDisks(instance, next)];
-  return lacksFeature(informers.clusters.get(clusterName)?.status, 'snapshotGroups')
+  const { backup } = expandPresent(instance, (name) => informers.profiles.get(keyBeside(instance, name)));
+  const { newest = 0 } = informers.members.get(instance.status?.member ?? '')?.status?.featureLevels ?? {};
+  // A member of release 0.4.0 runs the backup commands for every group.
+  const wouldRunHooks = (backup?.before ?? backup?.after) !== undefined && newest < 6;
+  return wouldRunHooks || lacksFeature(informers.clusters.get(clusterName)?.status, 'snapshotGroups')
     ? disks.map((of) => buildCapture(request, of))
     : buildGroupCapture(request, disks);
 }

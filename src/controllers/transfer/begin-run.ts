@@ -2,6 +2,7 @@ import { isApiError } from '../../api/api-error.ts';
 import type { Replicator } from '../../api/generated/replicator.ts';
 import { instances, replicators, storageVolumes, transfers } from '../../api/generated/resources.ts';
 import type { Transfer, TransferSpec } from '../../api/generated/transfer.ts';
+import { shouldRun } from '../../api/instance/should-run.ts';
 import {
   isMereReplica,
   evaluateModes,
@@ -96,16 +97,24 @@ async function listUnits(source: Side, since: string | undefined): Promise<reado
   const isDue = (disk: Disk): boolean =>
     isMade(disk) && !isDeleting(disk.metadata) && disk.spec.hold === undefined && !isMereReplica(disk, since);
   const due = new Set(origin.instances.filter(isDue).map(({ metadata }) => metadata.name));
-  const goesAlong = ([user = '', ...others]: readonly string[] = []): boolean =>
-    due.has(user) && others.length === 0;
+  const running = new Set(
+    origin.instances.filter((one) => shouldRun(one)).map(({ metadata }) => metadata.name),
+  );
+  // A volume is captured together with the only instance that can write to it.
+  const findCarrier = (volume: string): string | undefined => {
+    const all = users.get(volume) ?? [];
+    const [user = '', ...others] = all.length > 1 ? all.filter((name) => running.has(name)) : all;
+    return due.has(user) && others.length === 0 ? user : undefined;
+  };
   const volumes = (await source.list(storageVolumes)).filter(
-    (one) => isDue(one) && !goesAlong(users.get(one.metadata.name)),
+    (one) => isDue(one) && findCarrier(one.metadata.name) === undefined,
   );
   // Computed once here, because each Transfer would otherwise have to read every instance.
   const shared = Map.groupBy(
-    [...users].flatMap(([volume, all]) =>
-      all.length > 1 ? [...new Set(all)].map((user) => ({ volume, user })) : [],
-    ),
+    [...users].flatMap(([volume, all]) => {
+      const carrier = findCarrier(volume);
+      return [...new Set(all)].filter((user) => user !== carrier).map((user) => ({ volume, user }));
+    }),
     ({ user }) => user,
   );
   const sharedOf = (name: string) => shared.get(name)?.map(({ volume }) => volume);

@@ -1,8 +1,11 @@
+import { isApiError } from '../../api/api-error.ts';
 import { buildCapture } from '../../api/capture/build-capture.ts';
+import { withoutVolumes } from '../../api/capture/consistency.ts';
+import { hasVolumes } from '../../api/capture/with-volumes.ts';
 import { carryMarks } from '../../api/carry-marks.ts';
 import { findCondition, isTrue } from '../../api/conditions.ts';
 import { snapshots } from '../../api/generated/resources.ts';
-import type { Snapshot, SnapshotOf } from '../../api/generated/snapshot.ts';
+import type { Snapshot, SnapshotOf, SnapshotStatusCapture } from '../../api/generated/snapshot.ts';
 import {
   createCopyNames,
   listHistory,
@@ -129,20 +132,21 @@ async function fetchOne(
   if (original.status?.takenAt === undefined)
     return isMove ? waitFor(`snapshot ${original.metadata.name}`, source, original) : undefined;
   const { description, expiresAt, settings } = original.spec;
+  const create = (capture: SnapshotStatusCapture | undefined): Promise<Snapshot> =>
+    target.create(snapshots, {
+      metadata: { name, ...carryMarks(original.metadata) },
+      spec: { of, description, expiresAt, settings, capture, from: pointAt(passage, original) },
+    });
+  const { capture } = original.status;
   const found =
     ours.get(name) ??
     // Looks the name up before creating the snapshot, because a snapshot of another disk may have that name.
     (await target.get(snapshots, name)) ??
-    (await target.create(snapshots, {
-      metadata: { name, ...carryMarks(original.metadata) },
-      spec: {
-        of,
-        description,
-        expiresAt,
-        settings,
-        capture: original.status.capture,
-        from: pointAt(passage, original),
-      },
+    (await create(capture).catch((error: unknown) => {
+      // A cluster below feature level 6 takes the Snapshots of the volumes only as separate ones.
+      const isRefused = error instanceof Error && isApiError(error.cause, 'Forbidden', 'Invalid');
+      if (!isRefused || !hasVolumes(original)) throw error;
+      return create(withoutVolumes(capture));
     }));
   return evaluateFetched(passage, original, found);
 }

@@ -11,7 +11,12 @@ import { keyBeside, parseKey } from '../../api/resource.ts';
 import { describeError } from '../../base/describe-error.ts';
 import { briefLine } from '../../base/plain-line.ts';
 import { isDeleting } from '../../reconcilers/finalizers.ts';
-import { findOldestCopy, evaluateLag, reportRun } from '../../reconcilers/replicator/report.ts';
+import {
+  findOldestCopy,
+  evaluateLag,
+  reportRun,
+  findIncomplete,
+} from '../../reconcilers/replicator/report.ts';
 import { digestOf } from '../../reconcilers/transfer/name-snapshots.ts';
 import { mergeKeys, ownKeys, relatedKeys } from '../../runtime/key-stream.ts';
 import { isOtherSpec } from '../../runtime/what-changed.ts';
@@ -24,7 +29,7 @@ import { beginRun } from './begin-run.ts';
 import type { TransferTools } from './transfer.ts';
 
 interface ReplicatorTools extends TransferTools {
-  readonly informers: Pick<ControllerInformers, 'namespaces' | 'replicators' | 'transfers'>;
+  readonly informers: Pick<ControllerInformers, 'instances' | 'namespaces' | 'replicators' | 'transfers'>;
   /** Each replicator's due times, cached because finding one can mean scanning a year minute by minute. */
   readonly times: Map<string, Times>;
 }
@@ -90,8 +95,12 @@ async function reconcile(
     );
   const { lastRunStatus, ready } = reportRun(status, own);
   const outgoing = own.filter((one) => one.spec.to !== undefined && !isDeleting(one.metadata));
+  const lag = evaluateLag(stored, outgoing, { nowMs: clock.now(), earlierDueMs });
+  const isRunning = (instance: string): boolean =>
+    informers.instances.get(keyBeside(stored, instance))?.status?.pid !== undefined;
+  const incomplete = lag.status === 'True' ? findIncomplete(outgoing, isRunning) : undefined;
   const fresh: ConditionText = isLeader
-    ? evaluateLag(stored, outgoing, { nowMs: clock.now(), earlierDueMs })
+    ? (incomplete ?? lag)
     : {
         status: 'Unknown',
         reason: 'NotLeader',

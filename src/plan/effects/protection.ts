@@ -1,6 +1,6 @@
 // Finds the writes that weaken the protection of another object: its healing, standby copy, backups or replication.
 import { isDeepStrictEqual } from 'node:util';
-import { listVolumeParts } from '../../api/capture/with-volumes.ts';
+import { listVolumeParts, isVolumePart } from '../../api/capture/with-volumes.ts';
 import { findCondition, isTrue } from '../../api/conditions.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import {
@@ -16,6 +16,7 @@ import {
   storagePools,
   storageVolumes,
 } from '../../api/generated/resources.ts';
+import type { Snapshot } from '../../api/generated/snapshot.ts';
 import { healableCondition } from '../../api/healing/run-lease.ts';
 import { isCopiedIn, freshCondition } from '../../api/healing/standby.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
@@ -165,7 +166,7 @@ function followVolumeParts(scenario: Scenario): void {
     ...scenario.listTransitions(storageVolumes),
   ]) {
     if (before === undefined || after !== undefined) continue;
-    if ('of' in before.spec && before.spec.partOf === undefined) continue;
+    if (before.kind === snapshots.kind && !isVolumePart(before as Snapshot)) continue; // by its kind
     const field = before.kind === snapshots.kind ? 'snapshot' : 'name';
     for (const whole of listLasting(view, snapshots, before.metadata.namespace)) {
       const part = listVolumeParts(whole).find((one) => one[field] === before.metadata.name);

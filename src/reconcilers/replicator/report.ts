@@ -73,3 +73,17 @@ export function evaluateLag(
     ? { status: 'Unknown', reason: 'NoCopies', message: 'it has copied nothing' }
     : { status: 'True', reason: 'Fresh', message: '' };
 }
+
+/** The disk of a stopped instance does not change, so it fits any state of a volume. */
+export function findIncomplete(
+  transfers: readonly Transfer[],
+  isRunning: (instance: string) => boolean,
+): ConditionText | undefined {
+  const found = transfers.find(
+    ({ spec, status }) => status?.capture?.missingVolumes !== undefined && isRunning(spec.of.name),
+  );
+  if (found === undefined) return undefined;
+  const [volume = ''] = found.status?.capture?.missingVolumes ?? [];
+  const message = `${found.spec.of.name} was not copied at the same instant as its volume ${volume}, which is shared or on another member`;
+  return { status: 'False', reason: 'Incomplete', message };
+}

@@ -1,9 +1,11 @@
 import { isApiError } from '../../api/api-error.ts';
+import { hasOwner } from '../../api/capture/build-capture.ts';
 import {
   hasVolumes,
   listVolumeParts,
   readGroup,
   volumesRequestedCondition,
+  isVolumePart,
 } from '../../api/capture/with-volumes.ts';
 import { findCondition, setCondition } from '../../api/conditions.ts';
 import type { Snapshot } from '../../api/generated/snapshot.ts';
@@ -23,7 +25,7 @@ export interface VolumePartsDeps extends ExpiryDeps, HeldDeps {
   /** Reads from the API, because a Snapshot that the cache lacks would be left behind. */
   readonly read: (name: string, signal: AbortSignal) => Promise<Snapshot | undefined>;
   readonly create: (snapshot: Snapshot, signal: AbortSignal) => Promise<unknown>;
-  readonly expire: (snapshot: Snapshot, expiresAt: string, signal: AbortSignal) => Promise<unknown>;
+  readonly expire: (snapshot: Snapshot, expiresAt: string | null, signal: AbortSignal) => Promise<unknown>;
 }
 
 const maxVolumes = 255;
@@ -65,25 +67,41 @@ export const volumeParts: Step<Draft<Snapshot>, VolumePartsDeps> = {
 
 /** Deletes the Snapshots of the volumes together with that of the instance. */
 export const heldParts: Step<Snapshot, VolumePartsDeps> = {
-  async run(draft, { getSource, read, expire, remove }, signal) {
+  async run(draft, deps, signal) {
     const { metadata, spec, status } = draft;
     if (!isDeleting(metadata)) {
       if (hasVolumes(draft)) addFinalizer(metadata, volumeSnapshotsFinalizer);
+      // Its predecessor has left its expiry on the parts.
+      if (spec.renamedFrom !== undefined) await passOnExpiry(draft, deps, signal);
       return settled;
     }
     if (!hasFinalizer(metadata, volumeSnapshotsFinalizer)) return settled;
-    const source = getSource(spec.of)?.metadata;
+    const source = deps.getSource(spec.of)?.metadata;
     // Volumes outlive their instance, which may have been renamed, or may return from the trash.
-    const areKept =
-      status?.takenAt !== undefined &&
-      (source === undefined || source.uid !== findSource(draft)?.uid || isDeleting(source));
-    for (const { snapshot } of listVolumeParts(draft)) {
-      const part = await read(snapshot, signal);
-      if (part === undefined || part.spec.partOf !== (spec.renamedFrom ?? metadata).uid) continue;
-      if (!areKept) await remove(part, signal);
-      else if (spec.expiresAt !== undefined) await expire(part, spec.expiresAt, signal);
-    }
+    const isOrphan = source === undefined || source.uid !== findSource(draft)?.uid || isDeleting(source);
+    if (isOrphan && status?.takenAt !== undefined && !hasOwner(metadata))
+      await passOnExpiry(draft, deps, signal);
+    else for (const part of await readParts(draft, deps, signal)) await deps.remove(part, signal);
     removeFinalizer(metadata, volumeSnapshotsFinalizer);
     return settled;
   },
 };
+
+async function passOnExpiry(whole: Snapshot, deps: VolumePartsDeps, signal: AbortSignal): Promise<void> {
+  const { expiresAt } = whole.spec;
+  for (const part of await readParts(whole, deps, signal))
+    if (part.spec.expiresAt !== expiresAt) await deps.expire(part, expiresAt ?? null, signal);
+}
+
+async function readParts(
+  whole: Snapshot,
+  { read }: VolumePartsDeps,
+  signal: AbortSignal,
+): Promise<Snapshot[]> {
+  const parts: Snapshot[] = [];
+  for (const { snapshot } of listVolumeParts(whole)) {
+    const part = await read(snapshot, signal);
+    if (part !== undefined && isVolumePart(part)) parts.push(part);
+  }
+  return parts;
+}

@@ -1,4 +1,4 @@
-import { hasVolumes, listVolumeParts } from '../../api/capture/with-volumes.ts';
+import { listVolumeParts, findMissingPart, isVolumePart } from '../../api/capture/with-volumes.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import type { Operation } from '../../api/generated/operation.ts';
 import { instances, operations, profiles, snapshots, storageVolumes } from '../../api/generated/resources.ts';
@@ -39,11 +39,17 @@ export async function planSnapshotRestore(job: Job, snapshot: string): Promise<S
   await claimInstance(job, found);
   const instance = await reread(own, instances, found);
   const root = await requireSnapshot(job, { subject: instance, snapshot });
-  if (!hasVolumes(root)) throw new Error(`snapshot ${snapshot} was taken without volumes`);
+  const missing = findMissingPart(root);
+  if (missing !== undefined) throw new Error(`${missing}; ${rootOnlyAdvice}`);
+  const known = await listPresent(job, profiles);
+  const attached = listVolumeNames(instance.spec, (profile) => findObject(known, profiles, profile));
   const parts: Part[] = [];
   for (const part of listVolumeParts(root)) {
     const subject = await read(own, storageVolumes, part.name);
     if (subject === undefined) throw new Error(`its volume ${part.name} was deleted; ${rootOnlyAdvice}`);
+    // It may hold the data of another instance by now.
+    if (!attached.includes(part.name))
+      throw new Error(`volume ${part.name} is no longer attached; attach it first, or ${rootOnlyAdvice}`);
     await requireSnapshot(job, { ...part, subject });
     await tryCreate(
       user,
@@ -95,6 +101,7 @@ async function requireSnapshot({ own }: Job, { subject, snapshot }: Part): Promi
   if (
     found === undefined ||
     findSource(found)?.uid !== subject.metadata.uid ||
+    !(isInstance(subject) || isVolumePart(found)) ||
     found.metadata.deletionTimestamp !== undefined
   )
     throw new Error(

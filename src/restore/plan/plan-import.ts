@@ -72,7 +72,10 @@ export async function planImport(
     const snapshot = buildSnapshot(subject, { ...one, expiresAt });
     return [
       snapshotEntry(one.name),
-      { ...snapshot, spec: { ...snapshot.spec, capture: one.capture } },
+      {
+        ...snapshot,
+        spec: { ...snapshot.spec, capture: one.capture && { ...one.capture, volumes: undefined } },
+      },
     ] as const;
   });
   // Ignore `AlreadyExists`: the snapshots of a deleted object with this name may be gone by the end of the upload.

@@ -82,6 +82,12 @@ describe('cli: an instance with its volumes, on simulated hosts', function () {
     );
   });
 
+  it('does not restore a volume that has been detached', async () => {
+    await sim.patch(instances, 'db', { spec: { devices: null } });
+    assert.match(await muster('restore db whole', 1), /volume data is no longer attached/);
+    await sim.patch(instances, 'db', { spec: { devices } });
+  });
+
   it('restores no disk if the snapshot of a volume is gone, and warns of that deletion', async () => {
     const part =
       (await sim.until(snapshots, 'db.whole', () => true)).status?.capture?.volumes?.[0]?.snapshot ?? '';

@@ -136,6 +136,11 @@ export function testRoundTrip({ name, subnet, isWhole }: RoundTripOptions): void
         new RegExp(`held at ${newest - 1} until ${firstUntil}[^]*upgrade --finish`),
       );
     }
+    const patch = JSON.stringify({ spec: { snapshots: { withVolumes: true } } });
+    await assert.rejects(
+      cluster().kubectl(['patch', 'instance/container', '--type=merge', '-p', patch]),
+      /withVolumes.*upgrade --finish/,
+    );
     await work('upgraded', newest - 1);
   });
 

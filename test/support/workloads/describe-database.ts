@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { replicators } from '../../../src/api/generated/resources.ts';
+import { transfers } from '../../../src/api/generated/resources.ts';
 import { runMuster } from '../clients/run-muster.ts';
 import { useLinkedClusters } from '../clusters/linked-clusters.ts';
 import { useAdopt } from '../old-hosts/adopt-prompt.ts';
@@ -103,14 +103,16 @@ export function describeDatabase(driver: 'btrfs' | 'dir', subnet: number): void 
     it('loses no commit in a move', checkMove);
 
     it('survives a Replicator and a failover', async () => {
+      // A stopped second user must not separate the volume from the database.
+      await muster('create busybox twin --target n1');
+      await muster(`volume attach ${pool} data twin /data`);
       await inB('project demote-replica default --from a');
       await muster('project promote-replica default');
       await muster('replicator create safe cluster=b');
       const expected = await database.mark();
       await muster('replicator run safe');
-      assert.deepEqual((await cluster().get(replicators, 'safe')).status?.capture, {
-        consistency: 'Instant',
-      });
+      const { status } = await cluster().get(transfers, 'safe.to.b.db');
+      assert.deepEqual(status?.capture, { consistency: 'Instant' });
       await Promise.all((await cluster().lab.listMembers()).map(killHost));
       await inB('project promote-replica default --force');
       await database.check(execIn(open().b, 'db'), expected);

@@ -3,7 +3,7 @@ import { eventually } from '../eventually.ts';
 
 interface Guest {
   readonly name: string;
-  /** The image and the flags of `muster init`. */
+  /** The image and the flags of `muster create`. */
   readonly init: string;
   readonly rootPool: string;
   readonly volumePool: string;
@@ -18,7 +18,7 @@ export async function checkWriteOrder(
 ): Promise<void> {
   const muster = (line: string, ...rest: readonly string[]) => run([...line.split(' '), ...rest]);
   await muster(`volume create ${volumePool} ${name}`);
-  await muster(`init ${init} ${name} --storage ${rootPool}`);
+  await muster(`create ${init} ${name} --storage ${rootPool}`);
   await muster(`volume attach ${volumePool} ${name} ${name} /data`);
   await muster(`start ${name}`);
   const inside = (script: string) =>
