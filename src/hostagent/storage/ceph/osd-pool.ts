@@ -2,7 +2,8 @@ import { HostError } from '../../exec/host-error.ts';
 import { listLoginArgs } from './ceph-login.ts';
 import { answerMs, askJson, createCephTools, unlessSaid, type CephTools } from './ceph-tools.ts';
 
-const absence = /error opening pool .*\(2\)|namespace .* does not exist/;
+// rbd has a message of its own for a pool named `rbd`.
+const absence = /error opening pool .*\(2\)|error opening default pool|namespace .* does not exist/;
 /** A RADOS object in the pool's namespace. It records that Muster created the OSD pool for this storage pool. */
 const madeObject = 'muster_made';
 
