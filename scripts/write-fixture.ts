@@ -1,4 +1,4 @@
-// write-fixture.ts CHECKOUT [backup] [export] [cluster-backup] [nfs] [trash] [settings]: see test/fixtures/releases/README.md.
+// write-fixture.ts CHECKOUT [backup] [export] [cluster-backup] [nfs] [trash] [settings] [volumes]: see test/fixtures/releases/README.md.
 import { existsSync } from 'node:fs';
 import { cp, mkdir, rm, symlink } from 'node:fs/promises';
 import path from 'node:path';
@@ -45,6 +45,15 @@ const formats: Readonly<Record<string, string>> = {
       -p '{"spec":{"tunnelEncryption":"wireguard","hostAccess":[{'$grant',"nesting":true}]}}'
     kubectl wait --for=jsonpath={.status.wireGuardKey} member/n1 --timeout=60s
     kubectl get cluster/cluster member/n1 network/shopnet instance/worker snapshot/web.tuned -o json >out/settings.json`,
+  volumes: `
+    muster volume create local data --target n1
+    files=$(kubectl get storagevolume data -o jsonpath={.status.path})
+    echo captured >"\${files:?}/note"
+    muster launch --no-start tiny db </dev/null
+    muster volume attach local data db /srv
+    muster snapshot db whole --with-volumes
+    muster export db out/export.tar --with-volumes
+    echo later >"$files/note"`,
 };
 
 // The image has only links to BusyBox. The binary is added to the disk for as long as the instance runs.

@@ -1,8 +1,15 @@
 // The volumes of a Copy with `spec.withVolumes`. They are created before the instance, which could otherwise start without them.
-import { hasVolumes, listVolumeParts, nameVolumeCopy, redirectVolumes } from '../api/capture/with-volumes.ts';
+import {
+  listVolumeParts,
+  nameVolumeCopy,
+  redirectVolumes,
+  findMissingPart,
+  isWritable,
+  listWritableVolumes,
+} from '../api/capture/with-volumes.ts';
 import { findCondition, isTrue } from '../api/conditions.ts';
 import { volumeSpecForImport } from '../api/formats/export-index.ts';
-import type { InstanceSpec } from '../api/generated/instance.ts';
+import type { InstanceSpec, Instance } from '../api/generated/instance.ts';
 import type { Operation } from '../api/generated/operation.ts';
 import type { StorageVolume } from '../api/generated/storage-volume.ts';
 import { expandPresent } from '../api/instance/expand-instance.ts';
@@ -11,23 +18,28 @@ import { type Facts, type Step, type Target, createdByAnnotation, fail } from '.
 
 /** Returns undefined once each volume has its copy. */
 export function planVolumeCopies(facts: Facts): Step | undefined {
-  const { operation, snapshot, volumes = [] } = facts;
+  const { operation, snapshot, target, profiles = [], volumes = [] } = facts;
   const { to, withVolumes } = operation.spec;
-  if (withVolumes !== true) return undefined;
-  const [missing] = snapshot?.status?.capture?.missingVolumes ?? [];
-  if (missing !== undefined || !hasVolumes(snapshot))
-    return fail(
-      'NoVolumes',
-      `the snapshot was taken without ${missing === undefined ? 'volumes' : `volume ${missing}`}`,
-    );
+  if (withVolumes !== true || snapshot === undefined) return undefined;
   const find = (name: string): StorageVolume | undefined =>
     volumes.find(({ metadata }) => metadata.name === name);
-  for (const part of listVolumeParts(snapshot)) {
+  const { devices } = expandPresent(target as Instance, (name) =>
+    profiles.find(({ metadata }) => metadata.name === name),
+  ); // by admission
+  const attached = listWritableVolumes(devices).filter((name) => isWritable(find(name)));
+  const parts = listVolumeParts(snapshot);
+  const missing = findMissingPart(snapshot);
+  if (missing !== undefined) return fail('NoVolumes', missing);
+  // The copy gets the current devices, so it would share a volume that was attached since.
+  const late = attached.find((name) => !parts.some((part) => part.name === name));
+  if (late !== undefined)
+    return fail('NoVolumes', `volume ${late} was attached after the snapshot was taken`);
+  for (const part of parts.filter(({ name }) => devices.values().some(({ disk }) => disk?.volume === name))) {
     const name = nameVolumeCopy(to?.name ?? '', part.name);
     const [original, copy] = [find(part.name), find(name)];
     if (copy !== undefined) {
       if (!listCreatedVolumes(facts).includes(copy))
-        return fail('AlreadyExists', `volume "${name}" already exists`);
+        return fail('AlreadyExists', `volume "${name}" already exists; choose another name for the copy`);
       if (!isTrue(copy.status, 'Ready')) return followVolume(copy);
     } else if (original === undefined) return fail('Deleted', `volume "${part.name}" was deleted`);
     else return { kind: 'create', object: buildVolume(operation, original, name, part.snapshot) };

@@ -14,7 +14,7 @@ const words: Readonly<Record<Consistency, string>> = {
 };
 
 export const tornMessage =
-  'it is torn: the copy took longer than the instance may be frozen, so it contains a part of later writes; ' +
+  'it is torn, because the copy outlasted the freeze and has some later writes; ' +
   'raise snapshots.freeze_timeout (spec.snapshots.freezeSeconds) of the instance, or use a pool with native snapshots';
 
 export function isTorn(capture: Capture | undefined): boolean {

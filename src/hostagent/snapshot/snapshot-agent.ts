@@ -2,7 +2,7 @@ import { type Capture, isTorn, tornMessage } from '../../api/capture/consistency
 import { readGroup } from '../../api/capture/with-volumes.ts';
 import { restoredFromAnnotation } from '../../api/cluster/backup.ts';
 import { totalmem } from 'node:os';
-import { findCondition, type ConditionText } from '../../api/conditions.ts';
+import { findCondition, type ConditionText, isTrue } from '../../api/conditions.ts';
 import { snapshots as resource } from '../../api/generated/resources.ts';
 import type { Image } from '../../api/generated/image.ts';
 import type { Profile } from '../../api/generated/profile.ts';
@@ -96,6 +96,11 @@ interface Subject {
   readonly wake: () => void;
 }
 
+/** Clients wait for `Stalled`, which is set only when a failure is reported again after some time. */
+function recheckUntilStalled({ status }: Snapshot): WorkResult {
+  return { recheckMs: isTrue(status, 'Stalled') ? resyncMs : progressRecheckMs };
+}
+
 async function keep(
   deps: SnapshotAgentDeps,
   { stored, place, wake }: Subject,
@@ -111,7 +116,8 @@ async function keep(
     // The worker of another snapshot may have started the group meanwhile.
     if (isBeingTaken(deps, stored, place)) return { recheckMs: progressRecheckMs };
     await reportTaken(deps, stored, signal);
-    return { recheckMs: resyncMs };
+    const mayHaveFailed = stored.spec.withVolumes === true && stored.status?.takenAt === undefined;
+    return mayHaveFailed ? recheckUntilStalled(stored) : { recheckMs: resyncMs };
   }
   if (await isLeaving(deps, stored, place)) return { recheckMs: progressRecheckMs };
   if (stored.status?.takenAt !== undefined || stored.spec.renamedFrom !== undefined) {
@@ -123,7 +129,7 @@ async function keep(
   if (stored.spec.group !== undefined || stored.spec.withVolumes === true) {
     const ready = await deps.groups.advance(stored, signal);
     await report(deps, stored, ready, signal);
-    return { recheckMs: ready.isStalled === true ? resyncMs : progressRecheckMs };
+    return recheckUntilStalled(stored);
   }
   const doing = describeTaking(stored);
   const image = (await findForeignOrigin(deps, stored, place)) ?? (await findImage(deps, stored));

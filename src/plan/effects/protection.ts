@@ -1,6 +1,6 @@
 // Finds the writes that weaken the protection of another object: its healing, standby copy, backups or replication.
 import { isDeepStrictEqual } from 'node:util';
-import { listVolumeParts, isVolumePart } from '../../api/capture/with-volumes.ts';
+import { listVolumeParts, isVolumePart, type VolumePart } from '../../api/capture/with-volumes.ts';
 import { findCondition, isTrue } from '../../api/conditions.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import {
@@ -15,12 +15,12 @@ import {
   snapshots,
   storagePools,
   storageVolumes,
+  transfers,
 } from '../../api/generated/resources.ts';
-import type { Snapshot } from '../../api/generated/snapshot.ts';
 import { healableCondition } from '../../api/healing/run-lease.ts';
 import { isCopiedIn, freshCondition } from '../../api/healing/standby.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
-import { type Resource, keyBeside, keyOf } from '../../api/resource.ts';
+import { type Resource, keyBeside, keyOf, type ObjectName } from '../../api/resource.ts';
 import type { StoreView } from '../../apiserver/admission/store-view.ts';
 import { mentions } from '../../apiserver/builtin-controllers/ownership-index.ts';
 import { prefixOf } from '../../apiserver/registry/storage-key.ts';
@@ -160,20 +160,22 @@ function followReplication(scenario: Scenario): void {
 }
 
 function followVolumeParts(scenario: Scenario): void {
-  const view = scenario.viewAfter();
-  for (const { before, after } of [
-    ...scenario.listTransitions(snapshots),
-    ...scenario.listTransitions(storageVolumes),
-  ]) {
-    if (before === undefined || after !== undefined) continue;
-    if (before.kind === snapshots.kind && !isVolumePart(before as Snapshot)) continue; // by its kind
-    const field = before.kind === snapshots.kind ? 'snapshot' : 'name';
-    for (const whole of listLasting(view, snapshots, before.metadata.namespace)) {
-      const part = listVolumeParts(whole).find((one) => one[field] === before.metadata.name);
+  const noteLoss = ({ name, namespace }: ObjectName, field: keyof VolumePart): void => {
+    for (const whole of listLasting(scenario.viewAfter(), snapshots, namespace)) {
+      const part = listVolumeParts(whole).find((one) => one[field] === name);
       if (part !== undefined)
         noteRisk(scenario, whole, `it can no longer be restored with volume ${part.name}`);
     }
-  }
+  };
+  for (const { before, after } of scenario.listTransitions(snapshots))
+    if (before !== undefined && after === undefined && isVolumePart(before))
+      noteLoss(before.metadata, 'snapshot');
+  for (const { before, after } of scenario.listTransitions(storageVolumes))
+    if (before !== undefined && after === undefined) noteLoss(before.metadata, 'name');
+  // A volume is renamed by such a Transfer, too.
+  for (const { metadata, spec } of scenario.listCreated(transfers))
+    if (spec.of.kind === storageVolumes.kind && spec.mode === 'Move' && spec.from === undefined)
+      noteLoss({ ...metadata, name: spec.of.name }, 'name');
 }
 
 function listLasting<T extends KubernetesObject>(

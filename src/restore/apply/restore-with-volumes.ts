@@ -46,7 +46,8 @@ export async function planSnapshotRestore(job: Job, snapshot: string): Promise<S
   const parts: Part[] = [];
   for (const part of listVolumeParts(root)) {
     const subject = await read(own, storageVolumes, part.name);
-    if (subject === undefined) throw new Error(`its volume ${part.name} was deleted; ${rootOnlyAdvice}`);
+    if (subject === undefined)
+      throw new Error(`its volume ${part.name} was deleted or renamed; ${rootOnlyAdvice}`);
     // It may hold the data of another instance by now.
     if (!attached.includes(part.name))
       throw new Error(`volume ${part.name} is no longer attached; attach it first, or ${rootOnlyAdvice}`);

@@ -105,7 +105,11 @@ function withHardwareOf(admitted: Subject, subject: Subject): Subject {
 
 type Draft = Pick<ImportPlan, 'member' | 'notes' | 'subject'>;
 
-async function draftInstance(client: Client, order: ImportOrder, { instance }: ExportIndex): Promise<Draft> {
+async function draftInstance(
+  client: Client,
+  order: ImportOrder,
+  { instance, volumes = [] }: ExportIndex,
+): Promise<Draft> {
   if (instance === undefined) throw apiError('BadRequest', 'the file contains a volume, not an instance');
   const { name = instance.name, target, isPrepared = false } = order;
   await requireFreeName(client, name);
@@ -121,7 +125,17 @@ async function draftInstance(client: Client, order: ImportOrder, { instance }: E
     metadata,
     spec: { ...(await withRootPool(client, spec, order)), placement },
   };
-  return { subject, member: placement?.member, notes };
+  const member = placement?.member ?? (volumes.length === 0 ? undefined : await locateVolumes(client, spec));
+  return { subject, member, notes };
+}
+
+/** The imported volumes have to be on the member of those that exist, such as a read-only one. */
+async function locateVolumes(client: Client, { devices = {} }: InstanceSpec): Promise<string | undefined> {
+  for (const name of Object.values(devices).flatMap(({ disk }) => disk?.volume ?? [])) {
+    const { member, scope } = (await read(client, storageVolumes, name))?.status ?? {};
+    if (member !== undefined && scope !== 'Cluster') return member;
+  }
+  return undefined;
 }
 
 /** An atomic import cannot wait for a missing pool, so it leaves the choice to the profiles, as LXD does. */

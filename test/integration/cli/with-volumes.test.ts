@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { globSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
+import { resourceQuotas } from '../../../src/api/builtin.ts';
 import { findCondition, isTrue } from '../../../src/api/conditions.ts';
 import {
   backupSchedules,
@@ -109,6 +110,13 @@ describe('cli: an instance with its volumes, on simulated hosts', function () {
     await muster('import ~/db.tar imported');
     for (const name of ['copied', 'imported']) assert.deepEqual(await read(name), ['third', 'third']);
     await untilNoSnapshots();
+  });
+
+  it('fails and leaves no snapshot if a quota refuses that of the volume', async () => {
+    await sim.create(resourceQuotas, 'few', { hard: { 'count/snapshots.muster.dev': '1' } });
+    assert.match(await muster('snapshot db refused --with-volumes', 1), /exceeded quota/);
+    await untilNoSnapshots();
+    await sim.remove(resourceQuotas, 'few');
   });
 
   it('rolls back the volume of a replica', async () => {

@@ -20,7 +20,7 @@ describe('crds: settings', () => {
     );
 
   // These are records and not requests: members write them, and the API refuses them from other users.
-  const records = ['Session', 'TrashItem'];
+  const records = ['RestorePoint', 'Session', 'TrashItem'];
   for (const { kind } of readDefinitions().filter((one) => !records.includes(one.kind.kind))) {
     it(`of ${kind.kind} are acted upon or refused by name`, () => {
       const settings = listSettings(kind.schema.properties?.['spec'] ?? {}, `${kind.kind}.spec`);

@@ -4,6 +4,7 @@ import { formatTimestamp } from '../../../api/formats/timestamp.ts';
 import { snapshots } from '../../../api/generated/resources.ts';
 import type { Snapshot, SnapshotOf } from '../../../api/generated/snapshot.ts';
 import { systemClock } from '../../../base/clock.ts';
+import { uidOf } from '../../../hostagent/agent-tools.ts';
 import type { ClusterConnection } from '../../shared/cluster-connection.ts';
 import { createObject } from '../../shared/create-object.ts';
 import { waitForSnapshot } from './snapshot-access.ts';
@@ -30,7 +31,15 @@ export async function takeSnapshotOf(
     withVolumes,
     ...(endMs === undefined ? {} : { expiresAt: formatTimestamp(endMs) }),
   };
-  const taken = await waitForSnapshot(connection, await createObject(connection, snapshots, name, { spec }));
+  const created = await createObject(connection, snapshots, name, { spec });
+  const taken = await waitForSnapshot(connection, created).catch(async (error: unknown) => {
+    // A group is never retried, so its Snapshots would only block the name and use up a quota.
+    if (withVolumes === true && !connection.signal.aborted)
+      await connection.clusterApi
+        .delete(snapshots, created.metadata, { uid: uidOf(created) }, connection.signal)
+        .catch(() => undefined);
+    throw error;
+  });
   warnOfFlaw(taken);
   return taken;
 }
