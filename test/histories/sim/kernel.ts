@@ -119,6 +119,7 @@ export class Kernel {
         await systemClock.sleep(this.#drawMs(20));
       },
       whileStill: async (name, maxMs, work) => {
+        this.#writeInOrder();
         const freeze = { name, daemon };
         this.#freezes.add(freeze);
         using stack = new DisposableStack();
@@ -160,7 +161,7 @@ export class Kernel {
     };
   }
 
-  /** Guests write before each disk is taken, so a missing freeze always shows. */
+  /** Guests write before each freeze and each disk, so a missing or interrupted freeze always shows. */
   #watchCapture(step: StorageStep): StorageStep {
     if (step.action !== 'createSnapshot' || step.writers === undefined) return step;
     const { writers } = step;
