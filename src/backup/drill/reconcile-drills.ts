@@ -1,12 +1,12 @@
 import { randomBytes } from 'node:crypto';
 import { isApiError } from '../../api/api-error.ts';
 import type { BackupSchedule, BackupScheduleStatus } from '../../api/generated/backup-schedule.ts';
-import { backupSchedules as resource, members, instances } from '../../api/generated/resources.ts';
+import type { Instance } from '../../api/generated/instance.ts';
+import { backupSchedules as resource, members } from '../../api/generated/resources.ts';
 import { isUnheard } from '../../api/healing/is-unheard.ts';
 import { orderBootDependencies } from '../../api/instance/boot-dependencies.ts';
 import { describeError } from '../../base/describe-error.ts';
 import { briefLine } from '../../base/plain-line.ts';
-import { selectKind } from '../../restore/kinds.ts';
 import { commit } from '../../runtime/commit.ts';
 import { createInformer } from '../../runtime/create-informer.ts';
 import { ownKeys } from '../../runtime/key-stream.ts';
@@ -129,7 +129,7 @@ async function run(
   await removeDrillNamespaces(deps, name, signal);
   for (const [at, { namespace, name: instance }] of sample.entries()) {
     const beside = items.flatMap((item) => (item.namespace === namespace ? (item.object ?? []) : []));
-    const after = orderBootDependencies(instance, selectKind(beside, instances));
+    const after = orderBootDependencies(instance, beside as Instance[]); // the items are instances
     const notify = (step: string): Promise<BackupSchedule> => {
       const progress = { ...running, message: `${at + 1} of ${sample.length}: ${step}` };
       return report(

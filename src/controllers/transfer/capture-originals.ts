@@ -20,7 +20,7 @@ import {
   listPairs,
   requireOriginal,
 } from './passage.ts';
-import { Side } from './side.ts';
+import type { Side } from './side.ts';
 import { requireNotStalled } from './within-cluster.ts';
 
 export function describePass({ run, status, stored, nowMs }: Passage): CaptureRequest {

@@ -2,7 +2,7 @@ import type { Consistency } from '../../api/capture/consistency.ts';
 import { describeError } from '../../base/describe-error.ts';
 import { FairQueue } from '../../base/fair-queue.ts';
 import type { Writers } from '../storage/driver.ts';
-import { BackupCommands, type BeforeResult } from './backup-commands.ts';
+import type { BackupCommands, BeforeResult } from './backup-commands.ts';
 import { type FreezeDeps, type GroupPart, freezeWriters, hasFileWriters } from './freeze-writers.ts';
 
 export interface TakeTogetherDeps extends FreezeDeps {

@@ -69,12 +69,11 @@ function findPool(view: StoreView, disk: Disk): string | undefined {
 
 /** Only the member can see subvolumes. Docker, which is their common user, needs `security.nesting`. */
 function mayHaveSubvolumes(view: StoreView, disk: Disk): boolean {
-  if (!isVolume(disk)) return expandIn(view, disk).security?.nesting === true;
+  if (!isVolume(disk)) return expandIn(view, disk).security.nesting === true;
   return view
     .list(instances, disk.metadata.namespace)
     .map((one) => expandIn(view, one))
     .some(
-      ({ devices, security }) =>
-        security?.nesting === true && volumesOf(devices).includes(disk.metadata.name),
+      ({ devices, security }) => security.nesting === true && volumesOf(devices).includes(disk.metadata.name),
     );
 }

@@ -4,7 +4,7 @@ import { cannotMoveReason } from '../../api/placement/move.ts';
 import { addDuration } from '../../api/formats/duration.ts';
 import { formatTimestamp } from '../../api/formats/timestamp.ts';
 import type { Instance } from '../../api/generated/instance.ts';
-import { snapshots, storageVolumes } from '../../api/generated/resources.ts';
+import { storageVolumes } from '../../api/generated/resources.ts';
 import type { Snapshot } from '../../api/generated/snapshot.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
 import { parseInstanceSchedule } from '../../api/formats/schedule.ts';

@@ -153,7 +153,7 @@ function noteSubvolumes({ contents, pools }: Facts, original: Instance, to: stri
   const getProfile: GetProfile = (name) => findObject(contents.objects, profiles, name);
   const getPool = (name: string | undefined) => pools.find(({ metadata }) => metadata.name === name);
   const loss = findSubvolumeLoss(getPool(findRootPool(original.spec, getProfile)), getPool(to));
-  return loss !== undefined && expandPresent(original, getProfile).security?.nesting === true ? [loss] : [];
+  return loss !== undefined && expandPresent(original, getProfile).security.nesting === true ? [loss] : [];
 }
 
 function noteOwner(

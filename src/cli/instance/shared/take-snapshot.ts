@@ -4,7 +4,6 @@ import { formatTimestamp } from '../../../api/formats/timestamp.ts';
 import { snapshots } from '../../../api/generated/resources.ts';
 import type { Snapshot, SnapshotOf } from '../../../api/generated/snapshot.ts';
 import { systemClock } from '../../../base/clock.ts';
-import { uidOf } from '../../../hostagent/agent-tools.ts';
 import type { ClusterConnection } from '../../shared/cluster-connection.ts';
 import { createObject } from '../../shared/create-object.ts';
 import { waitForSnapshot } from './snapshot-access.ts';
@@ -36,7 +35,7 @@ export async function takeSnapshotOf(
     // A group is never retried, so its Snapshots would only block the name and use up a quota.
     if (withVolumes === true && !connection.signal.aborted)
       await connection.clusterApi
-        .delete(snapshots, created.metadata, { uid: uidOf(created) }, connection.signal)
+        .delete(snapshots, created.metadata, { uid: created.metadata.uid ?? '' }, connection.signal)
         .catch(() => undefined);
     throw error;
   });

@@ -83,6 +83,7 @@ export class NfsMappings {
     // The process creates this file once the content is fixed. One that an earlier release has started does not.
     const marker = `${live.place}.copying`;
     await rm(marker, { force: true });
+    // oxlint-disable-next-line muster/no-system-time -- it polls a real process, and no test simulates one
     using _timer = setInterval(() => existsSync(marker) && how?.onFixed?.(), markerCheckMs);
     await tools.files.run(
       nfsProgram,
