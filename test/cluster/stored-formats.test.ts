@@ -156,6 +156,19 @@ describe('cluster: what earlier commits have stored', function () {
     await expectInstanceFiles();
   });
 
+  it('restores the snapshot with volumes of a41ede6a, and imports muster-export/2', async () => {
+    await host.run(`
+      tar --numeric-owner --xattrs --xattrs-include='*' -xf a41ede6a/member.tar.xz
+      start_member`);
+    await eventually('the restore', 60_000, () => host.run('muster restore db whole'));
+    await host.run('muster import a41ede6a/export.tar copy');
+    for (const name of ['data', 'copy-data'])
+      await expectOutput(
+        `cat "$(kubectl get storagevolume ${name} -o jsonpath={.status.path})/note"`,
+        'captured',
+      );
+  });
+
   it('restores one instance of muster-cluster-backup/1 into another cluster', async () => {
     await host.run(`
       tar -xf 3e5d5bdf/cluster-backup.tar.xz
