@@ -57,7 +57,10 @@ describe('long: mistakes with a virtual machine at the command line', function (
     await muster('snapshot vm awake --stateful');
     await muster('stop vm --stateful');
     await assert.rejects(muster('snapshot vm asleep --stateful'), /vm is not running/);
-    assert.match(await muster('info vm'), /EXPIRES AT\nawake +\S+ with memory +never\n$/);
+    assert.match(
+      await muster('info vm'),
+      /EXPIRES AT +CONSISTENCY\nawake +\S+ with memory +never +one instant\n$/,
+    );
   });
 
   it('has a way out when the saved memory no longer fits', async () => {

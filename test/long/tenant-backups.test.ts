@@ -108,7 +108,10 @@ describe('long: the backups of a tenant', function () {
   });
 
   it('shows the tenant their own items, and nothing else', async () => {
-    assert.match(await tenant('backup', 'list'), new RegExp(`\n${id} .* 1 instance, 1 volume\n$`));
+    assert.match(
+      await tenant('backup', 'list'),
+      new RegExp(`\n${id} .* 1 instance, 1 volume +one instant\n$`),
+    );
     assert.doesNotMatch(
       await tenant('backup', 'points', '-o', 'json'),
       /payroll|vault|backup-nightly|default/,

@@ -141,7 +141,8 @@ const session: readonly Typed[] = [
   { line: 'snapshot db before --expiry 7d', prints: /Snapshot db\/before created\n$/ },
   {
     line: 'info db',
-    prints: /\nSnapshots:\nNAME +TAKEN AT +EXPIRES AT\nsnap0 +20\S+ +never\nbefore +20\S+ +20\S+\n$/,
+    prints:
+      /\nSnapshots:\nNAME +TAKEN AT +EXPIRES AT +CONSISTENCY\nsnap0 +20\S+ +never +one instant\nbefore +20\S+ +20\S+ +one instant\n$/,
   },
   {
     line: 'restore db after',
