@@ -113,6 +113,12 @@ export function createLoops(
         if (informers.volumes.get(keyOfVolumeId(id)) === undefined) ofVolumes.queue.add(keyOfVolumeId(id));
       const owners = new Set(names.map(ownerOfVolume));
       addUnknown(instanceQueue, informers.instances, [...owners]);
+      // A shared pool passes only orphans, and one may have the name of an instance that is placed here.
+      if (!isSharedDriver(informers.pools.get(pool)?.spec.driver ?? 'dir')) return;
+      for (const owner of owners) {
+        strays.suspect(owner);
+        addInstance(instanceQueue, owner);
+      }
     },
   });
   const poolQueue = queueOf(deps, 'pools', 4, reconcilePool);

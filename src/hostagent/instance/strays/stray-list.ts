@@ -6,7 +6,10 @@ import type { MemberStatusStray } from '../../../api/generated/member.ts';
 export interface StrayList {
   /** Replaces the strays recorded under a name. */
   set(hostName: string, strays: readonly MemberStatusStray[]): void;
+  /** Whether the name has strays, or is suspected to. */
   has(hostName: string): boolean;
+  /** For a disk that this host has no record of. It holds until the name is checked. */
+  suspect(hostName: string): void;
   /** Called at startup with the names on this host that belong to no placed instance, and so have to be checked. */
   expect(hostNames: readonly string[]): void;
   noteChecked(hostName: string): void;
@@ -24,6 +27,7 @@ export function createStrayList(
 ): StrayList {
   const known = new Map<string, readonly MemberStatusStray[]>();
   for (const [hostName, stray] of before) known.set(hostName, [...(known.get(hostName) ?? []), stray]);
+  const suspected = new Set<string>();
   const watchers = new Set<() => void>();
   const notify = (): void => {
     for (const report of watchers) report();
@@ -33,6 +37,7 @@ export function createStrayList(
     [...known.values()].flat().toSorted((a, b) => (a.id < b.id ? -1 : 1));
   return {
     set(hostName, strays) {
+      suspected.delete(hostName);
       if (isDeepStrictEqual(known.get(hostName) ?? [], strays)) return;
       if (strays.length === 0) known.delete(hostName);
       else known.set(hostName, strays);
@@ -46,7 +51,8 @@ export function createStrayList(
       if (unchecked?.delete(hostName) === true && unchecked.size === 0) notify();
     },
     isComplete: () => unchecked?.size === 0,
-    has: (hostName) => known.has(hostName),
+    has: (hostName) => known.has(hostName) || suspected.has(hostName),
+    suspect: (hostName) => void suspected.add(hostName),
     list,
     listRunning: () =>
       list()
