@@ -38,6 +38,7 @@ export function describeDatabase(driver: 'btrfs' | 'dir', subnet: number): void 
       { root: pool, data: pool },
     );
     const single = new Database(size);
+    before(() => Promise.all([letIn(open().a, 'b'), letIn(open().b, 'a')]));
     after(() => single.endLoad());
 
     it('survives a copy', () => checkCopy('copy db result --with-volumes', 'start result'));
@@ -55,7 +56,6 @@ export function describeDatabase(driver: 'btrfs' | 'dir', subnet: number): void 
     });
 
     it('survives a Transfer', async () => {
-      await Promise.all([letIn(open().a, 'b'), letIn(open().b, 'a')]);
       const expected = await database.mark();
       await muster('copy db b:db');
       await inB('start db');
