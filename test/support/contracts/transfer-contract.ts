@@ -151,7 +151,10 @@ export function describeTransfer(name: string, from: () => TransferEnd, to: () =
     async function fetchForeign(snapshot: string, state?: () => Buffer): Promise<number> {
       let bytes = 0;
       const source: VolumeSource = async function* (call, until, input) {
-        assert(['files', 'state', 'survey'].includes(call.kind), `a stranger is asked for ${call.kind}`);
+        assert(
+          ['files', 'state', 'subvolumes', 'survey'].includes(call.kind),
+          `a stranger is asked for ${call.kind}`,
+        );
         if (state !== undefined && call.kind === 'state') {
           yield state();
           return;
