@@ -26,7 +26,8 @@ const session: readonly Typed[] = [
   { line: 'list', prints: /^Found no instance in namespace default\.\n$/ },
   {
     line: 'launch debian:13 web',
-    prints: /^muster: remote "debian" does not exist; available: docker, images, ours, ubuntu.*\n$/,
+    prints:
+      /^muster: remote "debian" does not exist; available: docker, images, lxd-images, ours, ubuntu.*\n$/,
     code: 2,
   },
   { line: 'launch ours:small far', prints: /^Fetching ours:small\n(.*\n)*far runs on n\d at [\d.]+\n$/ },
@@ -35,11 +36,11 @@ const session: readonly Typed[] = [
   { line: 'delete -f far near', prints: /^$/ },
   {
     line: 'remote list',
-    prints: /^NAME .*\ndocker +https:.* oci .*\nimages +https:.*\nours +http:.*\nubuntu /,
+    prints: /^NAME .*\ndocker +https:.* oci .*\nimages +https:.*\nlxd-images .*\nours +http:.*\nubuntu /,
   },
   { line: 'image list ours: bare', prints: /^ALIAS .*\nbare +[0-9a-f]{12} +Busybox 1 default +amd64 .*\n$/ },
   { line: 'image copy ours:bare bare', prints: /image "bare" imported\n$/ },
-  { line: 'image alias create naked bare', prints: /^$/ },
+  { line: 'image alias create naked bare', prints: /^(member n\d has not imported .*\n)*$/ },
   {
     line: 'image list os=busybox na',
     prints: /^NAME .*\nnaked +[0-9a-f]{12} +BusyBox .* container .* True\n$/,
