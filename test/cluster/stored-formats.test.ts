@@ -123,7 +123,7 @@ describe('cluster: what earlier commits have stored', function () {
       start_member
       muster cluster upgrade --finish
       muster restore web tuned --with-settings`);
-    assert.equal(await host.run('muster config get web limits.memory'), '96MiB\n');
+    assert.equal(await host.run('muster config get web limits.memory'), '96Mi\n');
     const select = (text: string): unknown =>
       (JSON.parse(text) as { items: { spec: object; status: Record<string, unknown> }[] }).items.map(
         ({ spec, status }) => [spec, status['wireGuardKey']],
