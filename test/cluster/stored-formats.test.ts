@@ -126,7 +126,8 @@ describe('cluster: what earlier commits have stored', function () {
     assert.equal(await host.run('muster config get web limits.memory'), '96Mi\n');
     const select = (text: string): unknown =>
       (JSON.parse(text) as { items: { spec: object; status: Record<string, unknown> }[] }).items.map(
-        ({ spec, status }) => [spec, status['wireGuardKey']],
+        // `--finish` has added `upgradeHold`.
+        ({ spec, status }) => [{ ...spec, upgradeHold: undefined }, status['wireGuardKey']],
       );
     assert.deepEqual(
       select(await host.run('kubectl get -f 598d3111/settings.json -o json')),
