@@ -20,13 +20,15 @@ describe('crds: settings', () => {
     );
 
   // These are records and not requests: members write them, and the API refuses them from other users.
-  const records = ['RestorePoint', 'Session', 'TrashItem'];
+  const records = ['Session', 'TrashItem'];
   for (const { kind } of readDefinitions().filter((one) => !records.includes(one.kind.kind))) {
     it(`of ${kind.kind} are acted upon or refused by name`, () => {
       const settings = listSettings(kind.schema.properties?.['spec'] ?? {}, `${kind.kind}.spec`);
       assert.ok(settings.length > 0);
       const ignored = settings.filter(({ name, schema }) => {
         const isNote = name.endsWith('.description') && schema.description === 'A free-form description.';
+        // `describeCapture` reads it through the type of a Snapshot's capture, which the search cannot follow.
+        if (name === 'RestorePoint.spec.items.capture.consistency') return false;
         return !isNote && !isRefused(schema) && !isRead(name);
       });
       assert.deepEqual(
