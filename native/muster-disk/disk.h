@@ -27,6 +27,9 @@ int open_shifted(const char *directory, long offset);
 /* enclose.c */
 void enclose(const char *rootfs, bool is_writable, const char *uids, const char *gids, const char *library);
 
+/* patch.c */
+void patch_files(const char *source, const char *copy);
+
 /* project.c */
 void make_project(const char *path);
 void limit_project(const char *path, const char *bytes);

@@ -25,6 +25,8 @@
  *       Deletes a btrfs subvolume and its quota group. Fails if it holds other subvolumes.
  *   muster-disk reuse SNAPSHOT VOLUME DRAFT
  *       Gives the empty draft to the snapshot's owner, and links into it what has not changed in the volume: see reuse.c.
+ *   muster-disk patch SOURCE COPY
+ *       Reads relative paths, each ended by NUL. Writes the blocks that differ to the copies of large files, and prints the other paths.
  *   muster-disk audit FOLDER [BASE]
  *       Prints one file of each kind that an ordinary copy would not keep, as three lines: the kind, the path, and the id (counted
  *       from BASE) or attribute. Without BASE, only paths are checked: see audit.c.
@@ -253,6 +255,10 @@ int main(int argc, char **argv)
 	}
 	if (argc == 3 && strcmp(argv[1], "delete-subvolume") == 0) {
 		delete_subvolume(argv[2]);
+		return 0;
+	}
+	if (argc == 4 && strcmp(argv[1], "patch") == 0) {
+		patch_files(argv[2], argv[3]);
 		return 0;
 	}
 	if (argc == 5 && strcmp(argv[1], "reuse") == 0) {

@@ -7,7 +7,7 @@ import { formatKey, keyBeside } from '../../api/resource.ts';
 import { orAborted } from '../../base/or-aborted.ts';
 import type { Informer } from '../../runtime/informer.ts';
 import type { AgentTools } from '../agent-tools.ts';
-import { findStillLimitMs, isBlockDisk } from '../instance/backend/still-limit.ts';
+import { findStillLimitMs } from '../instance/backend/still-limit.ts';
 import type { InstanceDisks } from '../instance/disk/instance-disks.ts';
 import type { InstanceDriver } from '../instance/driver.ts';
 import { parseInstanceHostName } from '../instance/names.ts';
@@ -70,13 +70,11 @@ export async function freezeWriters(
   return late.length === 0 && !closures.some((closure) => closure.wasPassed());
 }
 
-/** Whether a running instance changes single files of the disk. A VM's disk is one file, which always changes. */
-export async function hasFileWriters(
+export async function hasRunningUser(
   deps: FreezeDeps,
   part: GroupPart,
   signal: AbortSignal,
 ): Promise<boolean> {
-  if (isBlockDisk(findOwner(deps, part.stored))) return false;
   const [user] = await listUsers(deps, part, signal);
   return user !== undefined && (await deps.instances.observe(user, signal))?.state === 'Running';
 }

@@ -3,7 +3,7 @@ import { describeError } from '../../base/describe-error.ts';
 import { FairQueue } from '../../base/fair-queue.ts';
 import type { Writers } from '../storage/driver.ts';
 import type { BackupCommands, BeforeResult } from './backup-commands.ts';
-import { type FreezeDeps, type GroupPart, freezeWriters, hasFileWriters } from './freeze-writers.ts';
+import { type FreezeDeps, type GroupPart, freezeWriters, hasRunningUser } from './freeze-writers.ts';
 
 export interface TakeTogetherDeps extends FreezeDeps {
   readonly commands: Pick<BackupCommands, 'hasAny' | 'runAfter' | 'runBefore'>;
@@ -35,7 +35,7 @@ export async function takeTogether(
   const copies: Promise<unknown>[] = [];
   const copy = async (part: GroupPart, onPrepared: () => void): Promise<void> =>
     take(part, {
-      wantsPrecopy: await hasFileWriters(deps, part, signal),
+      wantsPrecopy: await hasRunningUser(deps, part, signal),
       async pause(...request) {
         prepared.set(part, request);
         onPrepared();

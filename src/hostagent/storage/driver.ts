@@ -146,7 +146,7 @@ export type StorageStep =
 
 /** The instances that write to a volume while its snapshot is taken. */
 export interface Writers {
-  /** They are running and write files, so a driver without native snapshots should copy before it pauses them. */
+  /** They are running, so a driver without native snapshots should copy before it pauses them. */
   readonly wantsPrecopy: boolean;
   /**
    * Runs the work that fixes the snapshot's content, while they are frozen. A driver calls this once, and holds no lock

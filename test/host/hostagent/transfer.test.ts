@@ -211,8 +211,9 @@ describe('host: hostagent: transfers', function () {
   });
 
   it('captures in a dir pool each change that was made between the first pass and the freeze', async () => {
-    const fill = `${cases[0]?.script} mkdir tree gone linked; touch tree/a gone/a linked/a file; echo old | tee same >moved; yes | head -c 5M >large`;
+    const fill = `${cases[0]?.script} mkdir tree gone linked; touch tree/a gone/a linked/a file; echo old | tee same >moved; yes | head -c 5M | tee large shorter >sparse`;
     const change = `touch -r same stamp; echo new >same; touch -r stamp same; mv moved tree/a; echo new | dd of=large conv=notrunc status=none
+      truncate -s 4500K shorter; fallocate -p -l 1M sparse; truncate -s 9M sparse; echo end >>sparse; chmod u+s large
       rm -r gone file linked top/link; mkdir file top/link; touch file/a gone top/link/a; ln -s tree linked; ln top/plain third; chmod 700 tree`;
     await using pair = await prepare('dir', 'dir', fill);
     const { driver, pool } = pair.from;
@@ -220,10 +221,16 @@ describe('host: hostagent: transfers', function () {
     await elapse(5_100, 'expiry');
     const writers = {
       wantsPrecopy: true,
-      pause: (fix: () => Promise<void>) => runInVolume(pair.from, sent, change).then(fix),
+      async pause(fix: () => Promise<void>) {
+        await runInVolume(pair.from, sent, change);
+        const identify = () => runAsHostRoot(pool.source, "stat -c '%i %w' */.new-*/rootfs/large");
+        const first = identify();
+        await fix();
+        assert.equal(identify(), first, 'a large file is patched in place');
+      },
     };
     await driver.apply(pool, { action: 'createSnapshot', volume: sent, snapshot: 's', writers }, signal);
-    const read = () => runInVolume(pair.from, sent, `${describeTree} cksum same large tree/a`);
+    const read = () => runInVolume(pair.from, sent, `${describeTree} cksum same large shorter sparse tree/a`);
     const frozen = await read();
     await runInVolume(pair.from, sent, 'find . -mindepth 1 -delete');
     await driver.apply(pool, { action: 'restoreSnapshot', volume: sent, snapshot: 's' }, signal);

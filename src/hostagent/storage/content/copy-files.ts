@@ -40,13 +40,15 @@ touch -- "$2/index" && sync -f . || exit
 LD_PRELOAD=$3 cp -a --reflink=auto -T -- "$1" "$2" 2>/dev/null || [ $? = 1 ]
 `;
 
-// Removes the copies of the changed files, because rsync would trust their size and mtime. cp replaces the large ones,
-// because it is faster and can share blocks. rsync exits with 24 if a file vanished, which means that the freeze has ended.
+// Patches the large changed files, and removes the copies of the others, because rsync would trust their size and mtime. cp
+// brings large new files, because it is faster and can share blocks. rsync exits with 24 if a file vanished, which means that
+// the freeze has ended. A container's IDs cannot run muster-disk from a private home directory.
 const changesScript = `
 set -e -o pipefail
 cd -- "$1"
 find . -ignore_readdir_race -type f -printf '%i %C@ %p\\0' | sort -z -T "$2" -S 64M |
-  comm -z -13 "$2/index" - | cut -z -d ' ' -f 3- >"$2/changed"
+  comm -z -13 "$2/index" - | cut -z -d ' ' -f 3- |
+  if [ -x "$4" ]; then "$4" patch "$1" "$2"; else cat; fi >"$2/changed"
 cd -- "$2"
 { xargs -0 -r -a changed rm -rf -- 2>&1 || [ $? = 123 ]; } | { ! grep -Ev ': (Too many levels of symbolic links|Not a directory)$' >&2; }
 cd -- "$1"
@@ -93,7 +95,7 @@ async function copy(
   { from, to }: Copying,
   signal: AbortSignal,
 ): Promise<void> {
-  const words = ['bash', '-c', script, 'copy', from.directory, to.directory, paceLibrary];
+  const words = ['bash', '-c', script, 'copy', from.directory, to.directory, paceLibrary, diskProgram];
   const stored = { base: from.storedAs };
   const [written, ids] =
     to.isHostRoot === true
