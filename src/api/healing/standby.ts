@@ -90,3 +90,12 @@ export function findFreshUntilMs({
   const { everySeconds, maxAgeSeconds = 2 * everySeconds + allowanceSeconds } = spec.standby;
   return Date.parse(standby.copy.at) + maxAgeSeconds * 1_000;
 }
+
+/** A standby copy has no volume of a shared pool, so a healing would combine disks of different times. */
+export function describeUncopiedVolume(copy: Standby['copy']): string | undefined {
+  const [name] = copy?.capture?.missingVolumes ?? [];
+  return (
+    name &&
+    `volume ${name} is not in its standby copy, and would be newer than its other disks (keep all of them in local pools, or all in shared ones)`
+  );
+}

@@ -1,8 +1,8 @@
 import { isApiError } from '../../api/api-error.ts';
+import { isWritable } from '../../api/capture/with-volumes.ts';
 import type { Replicator } from '../../api/generated/replicator.ts';
 import { instances, replicators, storageVolumes, transfers } from '../../api/generated/resources.ts';
 import type { Transfer, TransferSpec } from '../../api/generated/transfer.ts';
-import { shouldRun } from '../../api/instance/should-run.ts';
 import {
   isMereReplica,
   evaluateModes,
@@ -10,12 +10,16 @@ import {
   replicatorLabel,
 } from '../../api/link/replica.ts';
 import { isDeleting } from '../../reconcilers/finalizers.ts';
+import { hasWholeCopy, mapWriters } from '../../reconcilers/replicator/volume-writers.ts';
 import { isMade, mapUsers, type Disk } from '../../reconcilers/transfer/evaluate-plan.ts';
 import { TransferRefused } from './passage.ts';
 import { Side } from './side.ts';
 import type { TransferTools } from './transfer.ts';
 
-type Unit = Pick<TransferSpec, 'of' | 'withoutVolumes'>;
+interface Unit extends Pick<TransferSpec, 'of' | 'withoutVolumes'> {
+  /** The volumes to which this instance and another one can write now. */
+  readonly contested?: readonly string[];
+}
 
 // The number of Transfers is limited, because the list of objects may come from another cluster.
 const maxTransfers = 2_000;
@@ -49,31 +53,54 @@ export async function beginRun(
   const units = await (isRestore ? listUnits(remote, there?.since) : listUnits(local, undefined));
   if (units.length > maxTransfers)
     throw new TransferRefused(`a namespace with more than ${maxTransfers} disks cannot be replicated`);
-  const wanted = units.map((unit) => buildTransfer(replicator, unit, id, isRestore));
-  const unwanted = await renewTransfers(tools, replicator, wanted, signal);
+  const { items } = await tools.clusterApi.list(
+    transfers,
+    { namespace, labelSelector: `${replicatorLabel}=${replicator.metadata.name}` },
+    signal,
+  );
+  const build = (unit: Unit): Transfer => buildTransfer(replicator, unit, id, isRestore);
+  const byName = new Map(items.map((one) => [one.metadata.name, one]));
+  const held = listHeld(units, (unit) => byName.get(build(unit).metadata.name));
+  await renewTransfers(tools, byName, units.filter((unit) => !held.includes(unit)).map(build), signal);
+  const wanted = new Set(units.map((unit) => build(unit).metadata.name));
+  const unwanted = items.filter(({ metadata }) => !wanted.has(metadata.name));
   for (const known of there === undefined ? [] : unwanted) {
     if (!isRestore) await keepStopped(known, local, remote, there?.since);
     await tools.clusterApi.delete(transfers, known.metadata, {}, signal);
   }
+  const [first] = held;
+  if (first !== undefined)
+    throw new TransferRefused(
+      `${first.of.name} is not copied, because another instance now writes to its volume ${first.contested?.[0] ?? ''}; ` +
+        `stop that one, or delete Transfer ${build(first).metadata.name} to accept disks of different times`,
+    );
   return units.length;
 }
 
-/** Creates or updates the wanted Transfers. Returns the replicator's other Transfers. */
+/** Returns the instances whose whole replica this run would replace with disks of different times, and then those disks. */
+function listHeld(
+  units: readonly Unit[],
+  findTransfer: (unit: Unit) => Transfer | undefined,
+): readonly Unit[] {
+  const whole = units.filter((unit) => {
+    const last = unit.contested?.length ? findTransfer(unit) : undefined;
+    return last !== undefined && hasWholeCopy(last);
+  });
+  const names = new Set(whole.flatMap(({ contested = [] }) => contested));
+  const isPart = (unit: Unit): boolean =>
+    unit.of.kind === 'StorageVolume' && names.has(unit.of.name) && findTransfer(unit) === undefined;
+  return [...whole, ...units.filter(isPart)];
+}
+
 async function renewTransfers(
   { clusterApi }: TransferTools,
-  { metadata: { name, namespace = 'default' } }: Replicator,
+  known: ReadonlyMap<string, Transfer>,
   wanted: readonly Transfer[],
   signal: AbortSignal,
-): Promise<readonly Transfer[]> {
-  const { items } = await clusterApi.list(
-    transfers,
-    { namespace, labelSelector: `${replicatorLabel}=${name}` },
-    signal,
-  );
-  const known = new Map(items.map((one) => [one.metadata.name, one]));
+): Promise<void> {
   for (const transfer of wanted) {
     const { request, pool = null, withoutVolumes = null } = transfer.spec;
-    if (known.delete(transfer.metadata.name))
+    if (known.has(transfer.metadata.name))
       await clusterApi.mergePatch(
         transfers,
         transfer.metadata,
@@ -87,7 +114,6 @@ async function renewTransfers(
       );
     else await clusterApi.create(transfers, transfer, signal);
   }
-  return [...known.values()];
 }
 
 /** Lists what to replicate. Skips objects without a disk, and replicas that have not run since they were replicated here. */
@@ -97,13 +123,11 @@ async function listUnits(source: Side, since: string | undefined): Promise<reado
   const isDue = (disk: Disk): boolean =>
     isMade(disk) && !isDeleting(disk.metadata) && disk.spec.hold === undefined && !isMereReplica(disk, since);
   const due = new Set(origin.instances.filter(isDue).map(({ metadata }) => metadata.name));
-  const running = new Set(
-    origin.instances.filter((one) => shouldRun(one)).map(({ metadata }) => metadata.name),
-  );
+  const writers = mapWriters(origin);
   // A volume is captured together with the only instance that can write to it.
   const findCarrier = (volume: string): string | undefined => {
     const all = users.get(volume) ?? [];
-    const [user = '', ...others] = all.length > 1 ? all.filter((name) => running.has(name)) : all;
+    const [user = '', ...others] = all.length > 1 ? (writers.get(volume) ?? []) : all;
     return due.has(user) && others.length === 0 ? user : undefined;
   };
   const volumes = (await source.list(storageVolumes)).filter(
@@ -117,9 +141,14 @@ async function listUnits(source: Side, since: string | undefined): Promise<reado
     }),
     ({ user }) => user,
   );
-  const sharedOf = (name: string) => shared.get(name)?.map(({ volume }) => volume);
+  const writable = new Set(volumes.filter(isWritable).map(({ metadata }) => metadata.name));
+  const describe = (name: string): Unit => {
+    const withoutVolumes = shared.get(name)?.map(({ volume }) => volume);
+    const contested = withoutVolumes?.filter((one) => writable.has(one) && writers.get(one)?.includes(name));
+    return { of: { kind: 'Instance', name }, withoutVolumes, contested: contested ?? [] };
+  };
   return [
-    ...[...due].map((name) => ({ of: { kind: 'Instance', name }, withoutVolumes: sharedOf(name) }) as const),
+    ...[...due].map(describe),
     ...volumes.map(({ metadata: { name } }) => ({ of: { kind: 'StorageVolume', name } }) as const),
   ];
 }

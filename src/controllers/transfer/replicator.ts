@@ -96,9 +96,8 @@ async function reconcile(
   const { lastRunStatus, ready } = reportRun(status, own);
   const outgoing = own.filter((one) => one.spec.to !== undefined && !isDeleting(one.metadata));
   const lag = evaluateLag(stored, outgoing, { nowMs: clock.now(), earlierDueMs });
-  const isRunning = (instance: string): boolean =>
-    informers.instances.get(keyBeside(stored, instance))?.status?.pid !== undefined;
-  const incomplete = lag.status === 'True' ? findIncomplete(outgoing, isRunning) : undefined;
+  const getInstance = (instance: string) => informers.instances.get(keyBeside(stored, instance));
+  const incomplete = lag.status === 'True' ? findIncomplete(outgoing, getInstance) : undefined;
   const fresh: ConditionText = isLeader
     ? (incomplete ?? lag)
     : {

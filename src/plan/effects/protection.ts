@@ -1,6 +1,11 @@
 // Finds the writes that weaken the protection of another object: its healing, standby copy, backups or replication.
 import { isDeepStrictEqual } from 'node:util';
-import { listVolumeParts, isVolumePart, type VolumePart } from '../../api/capture/with-volumes.ts';
+import {
+  listVolumeParts,
+  isVolumePart,
+  type VolumePart,
+  isWritable,
+} from '../../api/capture/with-volumes.ts';
 import { findCondition, isTrue } from '../../api/conditions.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import {
@@ -34,6 +39,7 @@ import { foreseeCopy } from '../../operations/plan-copy.ts';
 import { isDeleting } from '../../reconcilers/finalizers.ts';
 import { wantsHealing } from '../../reconcilers/healing/healable.ts';
 import { volumesOf } from '../../reconcilers/instance/devices.ts';
+import { mapWriters } from '../../reconcilers/replicator/volume-writers.ts';
 import type { Scenario } from '../scenario.ts';
 import { expandIn } from './host-view.ts';
 
@@ -41,6 +47,7 @@ export function followProtection(scenario: Scenario): void {
   followCopies(scenario);
   followBackups(scenario);
   followReplication(scenario);
+  followWriters(scenario);
   followVolumeParts(scenario);
 }
 
@@ -157,6 +164,32 @@ function followReplication(scenario: Scenario): void {
   for (const namespace of [...listCovered(scenario.before)].filter((one) => !covered.has(one)))
     for (const one of listLasting(view, instances, namespace))
       noteRisk(scenario, one, 'no schedule replicates it any more');
+}
+
+/** A Replicator keeps a whole replica rather than copy an instance apart from its volume. */
+function followWriters(scenario: Scenario): void {
+  const changed = [...scenario.listTransitions(instances), ...scenario.listTransitions(profiles)];
+  for (const namespace of new Set(changed.flatMap(({ after }) => after?.metadata.namespace ?? []))) {
+    if (scenario.before.list(replicators, namespace).length === 0) continue;
+    const read = (view: StoreView) =>
+      mapWriters({
+        instances: listLasting(view, instances, namespace),
+        getProfile: (name) => view.get(profiles, { namespace, name }),
+      });
+    const view = scenario.viewAfter();
+    const before = read(scenario.before);
+    for (const [volume, writers] of read(view)) {
+      const [name = '', ...others] = before.get(volume) ?? [];
+      const isContested = others.length === 0 && writers.length > 1 && writers.includes(name);
+      const instance = isContested ? view.get(instances, { namespace, name }) : undefined;
+      if (instance !== undefined && isWritable(view.get(storageVolumes, { namespace, name: volume })))
+        noteRisk(
+          scenario,
+          instance,
+          `it cannot be replicated whole while another instance writes to its volume ${volume}`,
+        );
+    }
+  }
 }
 
 function followVolumeParts(scenario: Scenario): void {

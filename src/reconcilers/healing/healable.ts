@@ -1,6 +1,6 @@
 import type { ConditionText } from '../../api/conditions.ts';
 import type { Instance, InstanceDevice } from '../../api/generated/instance.ts';
-import { findFreshUntilMs } from '../../api/healing/standby.ts';
+import { findFreshUntilMs, describeUncopiedVolume } from '../../api/healing/standby.ts';
 import type { EvacuationMode } from '../../api/placement/evacuation.ts';
 import { isHandedOver } from '../../api/placement/move.ts';
 
@@ -75,8 +75,13 @@ function evaluateStandby(
   { isCopySuperseded = false, lastHeardMs }: HealableFacts,
 ): ConditionText {
   const untilMs = findFreshUntilMs(instance);
-  if (untilMs !== undefined && lastHeardMs <= untilMs && !isCopySuperseded)
-    return yes('HasStandby', 'starts from its standby copy when its member fails');
+  if (untilMs !== undefined && lastHeardMs <= untilMs && !isCopySuperseded) {
+    const gap = describeUncopiedVolume(instance.status?.standby?.copy);
+    return yes(
+      'HasStandby',
+      `starts from its standby copy when its member fails${gap ? `, but ${gap}` : ''}`,
+    );
+  }
   if (isHandedOver(instance.status?.move))
     return yes('Moving', 'returns to the source of its move when its member fails');
   if (isCopySuperseded) return no('StandbySuperseded', 'its copy is from before a restore or a rebuild');

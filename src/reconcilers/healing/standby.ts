@@ -16,6 +16,7 @@ import {
   readLineage,
   type Standby,
   isCopiedIn,
+  describeUncopiedVolume,
 } from '../../api/healing/standby.ts';
 import { shouldRun } from '../../api/instance/should-run.ts';
 import { formatKey, keyOf } from '../../api/resource.ts';
@@ -105,9 +106,9 @@ export function describeStandby(
     return incomplete(`volume ${stranded} cannot be copied until it is detached from its other instances`);
   const added = volumes.find((volume) => !isCopiedIn(copy, volume));
   if (added !== undefined) return incomplete(`volume ${added.metadata.name} is not copied yet`);
-  return nowMs <= untilMs
-    ? { status: 'True', reason: 'Fresh', message: told }
-    : { status: 'False', reason: 'TooOld', message: `too old: ${told}` };
+  if (nowMs > untilMs) return { status: 'False', reason: 'TooOld', message: `too old: ${told}` };
+  const gap = describeUncopiedVolume(copy);
+  return gap === undefined ? { status: 'True', reason: 'Fresh', message: told } : incomplete(gap);
 }
 
 /** The last copy of a shutdown becomes an ordinary one once the disks can change again. */

@@ -4,9 +4,16 @@ import type { InstanceSet } from '../../api/generated/instance-set.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import type { Member } from '../../api/generated/member.ts';
 import { isUnheard } from '../../api/healing/is-unheard.ts';
+import { describeUncopiedVolume } from '../../api/healing/standby.ts';
 import { shouldRun } from '../../api/instance/should-run.ts';
 import { keyOf } from '../../api/resource.ts';
-import { evaluateLoss, foreseeFailure, type Failure, type FailureDeps } from './foresee-failure.ts';
+import {
+  evaluateLoss,
+  foreseeFailure,
+  type Failure,
+  type FailureDeps,
+  type Fate,
+} from './foresee-failure.ts';
 
 /** The failure of one member, or of all members of one failure domain. */
 export interface Loss {
@@ -41,13 +48,18 @@ export function findUnmet(
   { fates }: Pick<Failure, 'fates'>,
 ): string | undefined {
   const placed = instances.filter(({ status }) => status?.member !== undefined);
-  const down = placed.filter((one) => fates.get(keyOf(one))?.action === 'Down');
+  const down = placed.filter((one) => !survives(one, fates.get(keyOf(one))));
   const why = down[0] && fates.get(keyOf(down[0]))?.message;
   if (!isSet(object)) return placed.length === 0 ? 'it has no member yet' : why;
   const { minReplicas = 1 } = object.spec.mustSurvive ?? {};
   const left = placed.filter((one) => shouldRun(one) && !down.includes(one)).length;
   if (left >= minReplicas) return undefined;
   return `${left} of the ${minReplicas} required replicas would be left${down[0] ? `; ${down[0].metadata.name}: ${why}` : ''}`;
+}
+
+function survives({ status }: Instance, fate: Fate | undefined): boolean {
+  if (fate?.action === 'Down') return false;
+  return fate?.disk !== 'Standby' || describeUncopiedVolume(status?.standby?.copy) === undefined;
 }
 
 /** Returns the condition `Survivable` of each workload. `pause` lets the member do other work between two losses. */
@@ -74,11 +86,11 @@ export async function evaluateSurvival(
     }
     await pause();
   }
-  const survives = ({ object }: Workload): ConditionText => {
+  const affirm = ({ object }: Workload): ConditionText => {
     const what = object.spec.mustSurvive?.loss === 'FailureDomain' ? 'failure domain' : 'member';
     return { status: 'True', reason: 'WouldSurvive', message: `it survives the loss of any ${what}` };
   };
-  return new Map(workloads.map((one) => [one, verdicts.get(one) ?? survives(one)]));
+  return new Map(workloads.map((one) => [one, verdicts.get(one) ?? affirm(one)]));
 }
 
 /** Whether the failure could affect any workload. A cheap check that avoids simulating the placement of a member's instances. */

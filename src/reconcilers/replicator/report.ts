@@ -1,4 +1,5 @@
 import { findCondition, type ConditionText } from '../../api/conditions.ts';
+import type { Instance } from '../../api/generated/instance.ts';
 import type { Replicator, ReplicatorStatus } from '../../api/generated/replicator.ts';
 import type { Transfer } from '../../api/generated/transfer.ts';
 
@@ -74,16 +75,23 @@ export function evaluateLag(
     : { status: 'True', reason: 'Fresh', message: '' };
 }
 
-/** The disk of a stopped instance does not change, so it fits any state of a volume. */
+/** The disk of an instance that has been stopped since before its copy fits any state of a volume. */
 export function findIncomplete(
   transfers: readonly Transfer[],
-  isRunning: (instance: string) => boolean,
+  getInstance: (name: string) => Instance | undefined,
 ): ConditionText | undefined {
   const found = transfers.find(
-    ({ spec, status }) => status?.capture?.missingVolumes !== undefined && isRunning(spec.of.name),
+    ({ spec, status }) =>
+      status?.capture?.missingVolumes !== undefined &&
+      hasRunSince(getInstance(spec.of.name), status.copiedAt),
   );
   if (found === undefined) return undefined;
   const [volume = ''] = found.status?.capture?.missingVolumes ?? [];
   const message = `${found.spec.of.name} was not copied at the same instant as its volume ${volume}, which is shared or on another member`;
   return { status: 'False', reason: 'Incomplete', message };
+}
+
+function hasRunSince(instance: Instance | undefined, at = ''): boolean {
+  const running = findCondition(instance?.status, 'Running');
+  return running?.status === 'True' || Date.parse(running?.lastTransitionTime ?? '') >= Date.parse(at);
 }

@@ -9,7 +9,8 @@ import {
 } from '../../../src/api/link/replica.ts';
 import { beginRun } from '../../../src/controllers/transfer/begin-run.ts';
 import type { TransferTools } from '../../../src/controllers/transfer/transfer.ts';
-import { buildInstance, buildVolume, neverAborted } from '../../support/build-objects.ts';
+import { findIncomplete } from '../../../src/reconcilers/replicator/report.ts';
+import { buildInstance, buildVolume, neverAborted, buildCondition } from '../../support/build-objects.ts';
 import { answerWith } from '../../support/controllers/answer-with.ts';
 
 describe('controllers: a run of a Replicator', () => {
@@ -45,7 +46,7 @@ describe('controllers: a run of a Replicator', () => {
     });
   }
 
-  it('gives a volume of two instances a Transfer of its own, and leaves it out of theirs', async () => {
+  async function runWithSharedVolume(made: string[], ...known: readonly KubernetesObject[]) {
     const using = (name: string, ...volumes: readonly string[]) => {
       const devices = volumes.map(
         (volume) => [volume, { type: 'disk', disk: { path: `/${volume}`, volume } }] as const,
@@ -58,10 +59,9 @@ describe('controllers: a run of a Replicator', () => {
       buildVolume('own'),
       buildVolume('common'),
     ];
-    const made: string[] = [];
     const create = (_resource: object, { spec: { of, withoutVolumes } }: Transfer) =>
       made.push(`${of.name} ${withoutVolumes?.join() ?? '-'}`);
-    const own = { ...answerWith([namespace('leader'), ...disks]), create };
+    const own = { ...answerWith([namespace('leader'), ...disks, ...known], made), create };
     const clusters = { own, linked: () => answerWith([namespace('standby')]) };
     await beginRun(
       { clusterApi: own, clusters } as unknown as TransferTools,
@@ -69,6 +69,32 @@ describe('controllers: a run of a Replicator', () => {
       { id: 'next' },
       neverAborted,
     );
+  }
+
+  it('gives a volume of two instances a Transfer of its own, and leaves it out of theirs', async () => {
+    const made: string[] = [];
+    await runWithSharedVolume(made);
     assert.deepEqual(made, ['web common', 'db common', 'common -']);
+  });
+
+  it('keeps a whole replica when its volume gets a second writer, and copies the other instances', async () => {
+    const made: string[] = [];
+    const whole = { ...transfer, status: { capture: { consistency: 'Instant' } } };
+    await assert.rejects(runWithSharedVolume(made, whole), /volume common.*Transfer safe.to.rome.web/);
+    assert.deepEqual(made, ['db common']);
+  });
+
+  it('reports a replica as incomplete unless its original has been stopped since before the copy', () => {
+    const copied = { copiedAt: '2027-01-01T12:00:00Z', capture: { missingVolumes: ['common'] } };
+    const stoppedAt = (lastTransitionTime: string) =>
+      findIncomplete([{ ...transfer, status: copied } as Transfer], (name) =>
+        buildInstance(name, {
+          status: { conditions: [{ ...buildCondition('Running', { status: 'False' }), lastTransitionTime }] },
+        }),
+      )?.reason;
+    assert.deepEqual(['2027-01-01T11:00:00Z', '2027-01-01T13:00:00Z'].map(stoppedAt), [
+      undefined,
+      'Incomplete',
+    ]);
   });
 });

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { formatTimestamp } from '../../../../src/api/formats/timestamp.ts';
 import type { InstanceStandby, InstanceStatus } from '../../../../src/api/generated/instance.ts';
 import { planStandby, describeStandby } from '../../../../src/reconcilers/healing/standby.ts';
+import { findUnmet } from '../../../../src/reconcilers/healing/survival.ts';
 import { buildCondition, buildInstance } from '../../../support/build-objects.ts';
 import { buildHost, createPlacementWorld } from '../../../support/controllers/placement-world.ts';
 
@@ -96,6 +97,17 @@ describe('reconcilers/healing/standby', () => {
       'b,,1,NoCopy',
     ],
   ];
+  it('is neither fresh nor enough for mustSurvive without a volume of a shared pool', () => {
+    const copy = { serial: 4, at: formatTimestamp(nowMs), capture: { missingVolumes: ['data'] } };
+    const object = buildInstance('db', {
+      spec: { standby: { everySeconds: 60 } },
+      status: { member: 'a', standby: { member: 'b', pool: 'local', copy } },
+    });
+    assert.equal(describeStandby(object, undefined, { nowMs, volumes: [] })?.reason, 'Incomplete');
+    const fate = { name: 'default/db', action: 'Heal', disk: 'Standby', message: 'why' } as const;
+    assert.equal(findUnmet({ object, instances: [object] }, { fates: new Map([[fate.name, fate]]) }), 'why');
+  });
+
   for (const [name, desired, status, want, more] of cases) {
     it(name, () => {
       const { findPlace, members } = createPlacementWorld(hosts);
