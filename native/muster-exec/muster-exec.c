@@ -1,8 +1,6 @@
 /*
  * muster-exec: starts commands for musterd.
  *
- *   cc -O2 -Wall -Wextra -Werror -o build/muster-exec native/muster-exec/muster-exec.c
- *
  * It is a separate process because a spawn blocks the caller for a time that grows with its memory, and musterd
  * is large. It is written in C because another Node process would take 45 MB while idle.
  *
@@ -11,6 +9,7 @@
  *
  *   run     'r' id:4 timeout-ms:4 output-limit:4 input-kind:1 input-length:4 input argument\0 argument\0 ...
  *   session 's' and the rest as 'r': gets SIGTERM before SIGKILL, so that it can end its own children
+ *   work    'w' and the rest as 'r': the timeout starts again if the command has made progress
  *   kill    'k' id:4
  *   answer  id:4 ending:1 value:4 output-length:4 output end-of-stderr
  *
@@ -37,6 +36,8 @@
 #include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
+
+#include "progress.h"
 
 /* A daemon that a command left behind may hold the pipes open; its output is not the command's. */
 #define PIPES_GRACE_MS 200
@@ -71,6 +72,9 @@ struct command {
 	enum ending ending;
 	int32_t value;
 	int64_t deadline_ms;
+	/* 0 if the deadline is fixed. */
+	uint32_t renewal_ms;
+	struct progress progress;
 	uint32_t output_limit;
 	int in, out, err;
 	struct buffer input, output, tail;
@@ -336,6 +340,7 @@ static bool handle_run(const char *frame, size_t length)
 	command->id = read_number(frame + 1);
 	command->is_session = frame[0] == 's';
 	timeout_ms = read_number(frame + 5);
+	command->renewal_ms = frame[0] == 'w' ? timeout_ms : 0;
 	command->deadline_ms = timeout_ms == UINT32_MAX ? INT64_MAX : now_ms() + timeout_ms;
 	command->output_limit = read_number(frame + 9);
 	command->in = command->out = command->err = -1;
@@ -381,7 +386,7 @@ static void read_requests(struct buffer *requests)
 			break;
 		if (valid && frame[0] == 'k')
 			handle_kill(read_number(frame + 1));
-		else if (!valid || (frame[0] != 'r' && frame[0] != 's') || !handle_run(frame, frame_length)) {
+		else if (!valid || (frame[0] != 'r' && frame[0] != 's' && frame[0] != 'w') || !handle_run(frame, frame_length)) {
 			fprintf(stderr, "muster-exec: a request that is none\n");
 			end_all();
 		}
@@ -455,6 +460,8 @@ static void settle(void)
 			insist(command);
 		else if (is_due && command->is_forced)
 			leave_stuck(command);
+		else if (is_due && command->renewal_ms > 0 && has_progressed(command->pid, &command->progress))
+			command->deadline_ms = now_ms() + command->renewal_ms;
 		else if (is_due)
 			force_end(command, TIMED_OUT);
 	}

@@ -1,6 +1,6 @@
 import { constants } from 'node:os';
 import { getSystemErrorMap } from 'node:util';
-import type { Command, CommandInput } from './command.ts';
+import { type Command, type CommandInput, hasStallTimeout } from './command.ts';
 
 /** The request of `native/muster-exec/muster-exec.c`, sent as length-prefixed, little-endian frames. */
 export interface RunRequest {
@@ -42,7 +42,7 @@ export function encodeRun({ id, command }: RunRequest): Buffer {
   const header = Buffer.alloc(lengthBytes + runHeaderBytes);
   const tail = Buffer.from(words.map((word) => `${word}\0`).join(''));
   header.writeUInt32LE(runHeaderBytes + fed.length + tail.length, 0);
-  header.write(isSession === true ? 's' : 'r', 4, 'latin1');
+  header.write(isSession === true ? 's' : hasStallTimeout(command) ? 'w' : 'r', 4, 'latin1');
   header.writeUInt32LE(id, 5);
   header.writeUInt32LE(Math.min(timeoutMs, noTimeout), 9);
   header.writeUInt32LE(outputLimitBytes, 13);

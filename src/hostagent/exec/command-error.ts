@@ -1,6 +1,12 @@
 import { basename } from 'node:path';
 import type { BrokerAnswer, CommandEnding } from './broker-protocol.ts';
-import { defaultOutputLimitBytes, defaultTimeoutMs, describeCommand, type Command } from './command.ts';
+import {
+  defaultOutputLimitBytes,
+  defaultTimeoutMs,
+  describeCommand,
+  type Command,
+  hasStallTimeout,
+} from './command.ts';
 import { HostError, type FailedCommand, type HostErrorCode } from './host-error.ts';
 
 const lastLinesChars = 400;
@@ -32,7 +38,10 @@ function explain(command: Command, ending: CommandEnding): readonly [HostErrorCo
     case 'signalled':
       return ['CommandFailed', `was killed by ${ending.signal}`];
     case 'timedOut':
-      return ['Timeout', `took longer than ${command.timeoutMs ?? defaultTimeoutMs} ms`];
+      return [
+        'Timeout',
+        `${hasStallTimeout(command) ? 'made no progress in' : 'took longer than'} ${command.timeoutMs ?? defaultTimeoutMs} ms`,
+      ];
     case 'tooMuchOutput':
       return [
         'CommandFailed',

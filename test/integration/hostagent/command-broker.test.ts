@@ -37,6 +37,13 @@ describe('hostagent/exec/command-broker', () => {
     rmSync(pidFile, { force: true });
   });
 
+  it('lets a command outlast its stall timeout only while it moves data', async () => {
+    const run = (script: string) => broker.run({ ...sh(script), timeoutMs: 1_500, isRenewed: true }, signal);
+    const busy = run('for i in $(seq 35); do head -c 2M /dev/zero >/dev/null; sleep 0.1; done; echo done');
+    await assert.rejects(run('head -c 2M /dev/zero >/dev/null; sleep 60'), /made no progress in 1500 ms/);
+    assert.equal(await busy, 'done\n');
+  });
+
   it('answers the output, and feeds text and files to the command', async () => {
     const text = { kind: 'text', text: 'zwölf\n' } as const;
     assert.equal(await broker.run({ program: 'cat', args: [], input: text }, signal), 'zwölf\n');
