@@ -286,7 +286,7 @@ async function putHost(
   }
   const { routes, refusal } = await routing.put({ id, network: spec, seat }, wanted, signal);
   await guard(seat, routes);
-  await dnsmasq.putHost({ id, seat, ...namesOf(spec, host) }, signal);
+  await dnsmasq.putHost({ id, seat, ...namesOf(spec, host) }, spec.interface, signal);
   if (refusal !== undefined) throw refusal;
 }
 

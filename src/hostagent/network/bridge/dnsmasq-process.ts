@@ -38,7 +38,7 @@ export interface DnsmasqProcess {
   /** Reads each interface's addresses from the files. */
   readSeats(): Promise<readonly (readonly [id: string, seat: Seat])[]>;
   readLeases(): Promise<Leases>;
-  putHost(entry: HostEntry, signal: AbortSignal): Promise<void>;
+  putHost(entry: HostEntry, bridge: string, signal: AbortSignal): Promise<void>;
   /** Writes the names of the whole cluster, as lines of a hosts file. */
   putNames(lines: string): Promise<void>;
   /** Also releases the lease, which would otherwise block the address until it expires. */
@@ -93,6 +93,15 @@ export function createDnsmasqProcess(
     }
   }
 
+  /** The lease of a former MAC address would block its IP address. If this fails, the lease expires by itself. */
+  async function releaseLease(bridge: string, hwaddr: string, signal: AbortSignal): Promise<void> {
+    const leased = (await readLeases()).get(hwaddr);
+    if (leased === undefined) return;
+    await commands
+      .run({ program: 'dhcp_release', args: [bridge, leased, hwaddr] }, signal)
+      .catch(() => signal.throwIfAborted());
+  }
+
   return {
     observe: () => inTurn(findDigest),
     stop: (signal) => inTurn(() => stop(signal)),
@@ -133,7 +142,9 @@ export function createDnsmasqProcess(
         await putFile(pathIn(namesDirectory, clusterNames), lines);
     },
 
-    async putHost({ id, seat, name, domains }, signal) {
+    async putHost({ id, seat, name, domains }, bridge, signal) {
+      const { hwaddr = seat.hwaddr } = parseHostLine(await readText(pathIn(hostsDirectory, id))) ?? {};
+      if (hwaddr !== seat.hwaddr) await releaseLease(bridge, hwaddr, signal);
       const files = [
         [pathIn(hostsDirectory, id), buildHostLine(seat, domains.length === 0 ? undefined : id)],
         [pathIn(domainsDirectory, id), buildDomainLines(id, domains)],
@@ -151,14 +162,7 @@ export function createDnsmasqProcess(
       const line = await readText(pathIn(hostsDirectory, id));
       if (line === '') return;
       const seat = parseHostLine(line) ?? { hwaddr: '', ipv6Addresses: [] };
-      const { hwaddr } = seat;
-      const lent = (await readLeases()).get(hwaddr);
-      if (lent !== undefined) {
-        // If this fails, the lease expires by itself, so the network does not fail.
-        await commands
-          .run({ program: 'dhcp_release', args: [bridge, lent, hwaddr] }, signal)
-          .catch(() => signal.throwIfAborted());
-      }
+      await releaseLease(bridge, seat.hwaddr, signal);
       await inTurn(async () => {
         const lines = `${addressesOf(seat).join('\n')}\n`;
         const [noted] = await Promise.allSettled([appendFile(stalePath, lines)]);
