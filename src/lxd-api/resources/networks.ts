@@ -1,5 +1,5 @@
 import { ignoreReasons } from '../../api/api-error.ts';
-import { isTrue } from '../../api/conditions.ts';
+import { isTrue, findCondition } from '../../api/conditions.ts';
 import { networkSettings } from '../../api/defaults.ts';
 import type { Network } from '../../api/generated/network.ts';
 import { members, networkForwards, networkPorts, networks } from '../../api/generated/resources.ts';
@@ -11,7 +11,7 @@ import { addressesOfPort, admitsNamespace, spansMembers } from '../../api/networ
 import { resourcePath } from '../../api/resource.ts';
 import { patchSpec } from '../../lxd/translate-config.ts';
 import { requestOnce } from '../../runtime/request.ts';
-import { waitForVerdict } from '../../runtime/wait-for.ts';
+import { waitForVerdict, waitUntil } from '../../runtime/wait-for.ts';
 import type { Call, RouteGroup } from '../call.ts';
 import { isSet, pathOf, replyWithList } from '../collection.ts';
 import { grantDnsmasq, isGranting } from '../instances/grants.ts';
@@ -193,7 +193,7 @@ async function requireUnused(call: Call, network: Network): Promise<void> {
     throw new LxdError(400, 'The network is currently in use');
 }
 
-/** Renames an unused network by recreating it. The old one is deleted first, because two cannot have the same subnet. */
+/** Renames an unused network by recreating it. The new one is stored first, so that a crash loses no settings. */
 async function renameNetwork(given: Call): Promise<Reply> {
   const call = { ...given, signal: given.lasting };
   const [network, body] = await Promise.all([getNetwork(call), call.readBody()]);
@@ -207,12 +207,21 @@ async function renameNetwork(given: Call): Promise<Reply> {
   if (hasForward || network.spec.peers !== undefined || network.spec.raw !== undefined)
     throw new LxdError(400, 'A network with forwards, peers or raw.dnsmasq cannot be renamed');
   const named = (one: string): Network => copyAs(one, withChosenSubnets(network));
-  await call.clusterApi.create(networks, named(name), call.signal, { isDryRun: true });
-  await removeAndWait(call, networks, network);
-  await establish(call, named(name)).catch(async (error: unknown) => {
-    await establish(call, named(before));
+  const renamed = await call.clusterApi.create(networks, named(name), call.signal);
+  try {
+    await removeAndWait(call, networks, network);
+    // Its status may still report that the old one has its subnet.
+    const hasSubnet = ({ status }: Network): string | true =>
+      findCondition(status, 'Ready')?.reason !== 'SubnetTaken' || 'its subnet is taken';
+    await settle(
+      call,
+      await waitUntil(call, networks, (await findObject(call, networks, name)) ?? renamed, hasSubnet),
+    );
+  } catch (error) {
+    await call.clusterApi.create(networks, named(before), call.signal).catch(ignoreReasons('AlreadyExists'));
+    await removeAndWait(call, networks, renamed);
     throw error;
-  });
+  }
   return created(pathOf(['networks', name]));
 }
 
