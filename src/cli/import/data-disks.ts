@@ -3,26 +3,21 @@ import type { Instance } from '../../api/generated/instance.ts';
 import { instances, profiles, storageVolumes, clusters } from '../../api/generated/resources.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
 import { expandPresent } from '../../api/instance/expand-instance.ts';
-import type { KubernetesObject } from '../../api/meta.ts';
-import type { Resource } from '../../api/resource.ts';
-import { describeError } from '../../base/describe-error.ts';
 import { mebibyte } from '../../base/sizes.ts';
 import { UsageError } from '../../base/usage-error.ts';
-import { deleteTemporary } from '../../runtime/delete-temporary.ts';
 import { getInstance } from '../instance/shared/instance-access.ts';
 import { listIfAllowed } from '../instance/shared/require-existing.ts';
 import type { ClusterConnection } from '../shared/cluster-connection.ts';
 import { waitForVolume } from '../volume/volume-access.ts';
 import type { DataDisk } from './backup.ts';
 import type { FindDisk } from './read-backup.ts';
+import { cleanupMs, takeBack } from './take-back.ts';
 import { upload } from './upload.ts';
-import type { DeleteOptions } from '../../runtime/cluster-api.ts';
 import { clusterName } from '../../api/names.ts';
 import { ignoreReasons } from '../../api/api-error.ts';
 
 /** A VM has 32 positions for attached disks. */
 const maxDataDisks = 32;
-const cleanupMs = 60_000;
 
 /** A block volume for one of a VM's further disks. */
 export interface PlannedVolume {
@@ -93,7 +88,7 @@ export async function attachDataDisks(
   const {
     metadata: { uid = '' },
     status: { member } = {},
-  } = await getInstance(connection, name);
+  } = await getInstance({ ...connection, signal: AbortSignal.timeout(cleanupMs) }, name);
   try {
     for (const { key, volume } of planned) {
       const subject = { name: volume.metadata.name, spec: volume.spec };
@@ -126,20 +121,4 @@ export async function attachDataDisks(
     for (const volume of created) await takeBack(connection, storageVolumes, volume);
     throw new Error(`importing the further disks of ${name}, which has been deleted again`, { cause });
   }
-}
-
-async function takeBack(
-  { clusterApi, namespace }: ClusterConnection,
-  resource: Resource<KubernetesObject>,
-  name: string,
-  preconditions: Pick<DeleteOptions, 'uid'> = {},
-): Promise<void> {
-  await deleteTemporary(
-    clusterApi,
-    resource,
-    { name: { name, namespace }, ...preconditions },
-    AbortSignal.timeout(cleanupMs),
-  ).catch((error: unknown) =>
-    console.error(`Cannot delete ${resource.kind} ${name}: ${describeError(error)}`),
-  );
 }

@@ -21,6 +21,7 @@ import { mapName } from '../../lxd/map-name.ts';
 import { translateVolume } from '../../lxd/translate-instance.ts';
 import type { ClusterConnection } from '../shared/cluster-connection.ts';
 import { asClient, throwAsUsage } from '../shared/export-routes.ts';
+import { deferSignals, endingSignals } from '../shared/run-operation.ts';
 import { measureDisk, type Backup } from './backup.ts';
 import { attachDataDisks, planDataDisks } from './data-disks.ts';
 import { fitInstance, type FitFlags, type Here } from './fit-instance.ts';
@@ -63,13 +64,16 @@ export async function importAnyInstance(
   await using spool = await openSpool();
   const findDisk = await readBackup(connection, backup, file, spool);
   const { name } = wanted.metadata;
+  // A signal cancels the import, so that no VM is left without its data disks.
+  using interrupt = deferSignals(volumes.length === 0 ? [] : endingSignals);
+  const cancellable = { ...connection, signal: AbortSignal.any([connection.signal, interrupt.signal]) };
   await upload(
-    connection,
+    cancellable,
     { instance: { name, spec: wanted.spec } },
     await collectDisks(findDisk, snapshots),
     {
       isAtomic: true,
-      complete: () => attachDataDisks(connection, name, volumes, findDisk),
+      complete: () => attachDataDisks(cancellable, name, volumes, findDisk),
     },
   );
 }

@@ -10,6 +10,7 @@ import {
   type ExportedVolume,
   volumeEntry,
 } from '../../api/formats/export-index.ts';
+import { snapshotSources } from '../../api/storage/snapshot-source.ts';
 import { systemClock } from '../../base/clock.ts';
 import { showText } from '../../base/tar/entry.ts';
 import { tarEnd } from '../../base/tar/header.ts';
@@ -21,6 +22,7 @@ import { sendContent } from '../../runtime/send-content.ts';
 import type { ClusterConnection } from '../shared/cluster-connection.ts';
 import { asClient, findSubresource, throwAsUsage } from '../shared/export-routes.ts';
 import { openQuietProgress } from '../shared/progress-line.ts';
+import { takeBack } from './take-back.ts';
 
 export interface LocalDisk {
   readonly described: ExportedDisk;
@@ -75,8 +77,12 @@ export async function upload(
       if (statuses.length === 0) throwAsUsage(error);
     });
   }
-  const [{ phase, message, member = 'its member' } = {}] = statuses;
+  const [{ phase, message, member = 'its member', uid } = {}] = statuses;
   if (phase === 'Failed') throw new Error(message);
+  if (phase !== 'Succeeded' && isAtomic && connection.signal.aborted && uid !== undefined) {
+    await takeBack(connection, snapshotSources[kind], name, { uid });
+    throw new Error(`the import was interrupted, and ${name} has been deleted again`);
+  }
   if (phase !== 'Succeeded')
     throw new Error(
       `the member stopped responding after it accepted ${name}; the import continues in the cluster`,
