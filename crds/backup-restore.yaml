@@ -167,6 +167,10 @@ spec:
                       type: string
                       maxLength: 63
                       enum: [muster-system]
+                    withVolumes:
+                      description: >-
+                        Also restores the items of the instance's volumes that were erased with it. Default: true only for a stray.
+                      type: boolean
                 overwrite:
                   description: >-
                     Replaces the disk and the spec of an instance that exists, and the content of its volumes. Each former disk is
@@ -338,6 +342,20 @@ spec:
                       name:
                         description: Its name.
                         type: string
+                      swap:
+                        description: >-
+                          Present once its disk is certain to be swapped with a TrashItem.
+                        type: object
+                        required: [item, uid]
+                        properties:
+                          item:
+                            description: >-
+                              The name of the TrashItem.
+                            type: string
+                          uid:
+                            description: >-
+                              The uid of the instance or volume.
+                            type: string
                       former:
                         description: Present once the restore begins to overwrite it. A failed restore returns it to this state.
                         type: object

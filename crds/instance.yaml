@@ -2949,6 +2949,68 @@ spec:
                   description: >-
                     The digest of the image that the instance was actually created from; "none" for a VM that started empty.
                   type: string
+                swap:
+                  description: >-
+                    Internal. A restore is exchanging the disk with that of a TrashItem.
+                  type: object
+                  required: [id, disk, pool, phase]
+                  properties:
+                    id:
+                      description: >-
+                        The spec.group of the item that the former disk becomes.
+                      type: string
+                      maxLength: 64
+                    disk:
+                      description: >-
+                        The name of the item's disk in its pool.
+                      type: string
+                      maxLength: 400
+                      pattern: ^[a-z0-9][a-z0-9._-]*$
+                    pool:
+                      description: >-
+                        That pool.
+                      type: string
+                      maxLength: 253
+                    member:
+                      description: >-
+                        The Member that has it. Absent in a shared pool.
+                      type: string
+                      maxLength: 253
+                    sizeBytes:
+                      description: >-
+                        Its size limit.
+                      type: integer
+                      format: int64
+                    from:
+                      description: >-
+                        The Member that has the former disk, if that is another one.
+                      type: string
+                      maxLength: 253
+                    by:
+                      description: >-
+                        The user who requested it.
+                      type: string
+                      maxLength: 1024
+                    formerImageDigest:
+                      description: >-
+                        The status.imageDigest of the former disk.
+                      type: string
+                      maxLength: 128
+                    formerSince:
+                      description: >-
+                        The status.diskSince of the former disk.
+                      type: string
+                      format: date-time
+                    phase:
+                      description: >-
+                        What the member has done.
+                      type: string
+                      enum: [Requested, Done, Failed]
+                diskSince:
+                  description: >-
+                    Since when the disk has been in use. Absent if that is the creation of this object.
+                  type: string
+                  format: date-time
                 diskID:
                   description: >-
                     Identifies the current content of the root disk. It changes with each restore or rebuild. An Operation that

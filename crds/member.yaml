@@ -611,6 +611,10 @@ spec:
                         description: VolumeInUse while a running instance uses it.
                         type: string
                         enum: [Volume, VolumeInUse]
+                      inTrash:
+                        description: >-
+                          Its disk is a TrashItem, and is in the way of no move and no replica.
+                        type: boolean
                       reason:
                         description: >-
                           Unknown: the cluster has no such volume. PlacedElsewhere: the cluster expects it on another member, but
@@ -644,6 +648,10 @@ spec:
                         description: Its state. Disk means that only its disk is left.
                         type: string
                         enum: [Running, Stopped, Disk]
+                      inTrash:
+                        description: >-
+                          Its disk is a TrashItem, and is in the way of no move and no replica.
+                        type: boolean
                       reason:
                         description: >-
                           Unknown: the cluster has no instance of this name. Replaced: it has another one. PlacedElsewhere:

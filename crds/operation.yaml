@@ -150,10 +150,14 @@ spec:
                       type: string
                       maxLength: 63
                       enum: [muster-system]
+                    withVolumes:
+                      description: >-
+                        Also restores the items of the instance's volumes that were erased with it. Default: true only for a stray.
+                      type: boolean
                 overwrite:
                   description: >-
                     For RestoreBackup and RestoreTrash: replace the instance or volume if it exists, and the content of an instance's volumes. Each
-                    former disk is kept as a Snapshot. Default false.
+                    former disk is kept as a Snapshot, or in the trash if it is swapped with an item. Default false.
                   type: boolean
                 keepVolumes:
                   description: >-
@@ -194,7 +198,7 @@ spec:
                     has begun runs to its end. Default false.
                   type: boolean
                 timeoutSeconds:
-                  description: The operation fails if it has not finished this long after its creation. Default 86400 (one day).
+                  description: The operation fails if it has not finished this long after its creation. Default 86400 (one day), or a week once it copies disks.
                   type: integer
                   format: int32
                   minimum: 1

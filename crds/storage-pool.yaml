@@ -484,6 +484,10 @@ spec:
                         description: The size of the underlying storage, in bytes.
                         type: integer
                         format: int64
+                      shortOfSpace:
+                        description: >-
+                          Less than a tenth is available, so the member drops items from the trash.
+                        type: boolean
                       usedBytes:
                         description: The used space, in bytes.
                         type: integer

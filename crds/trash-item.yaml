@@ -87,10 +87,12 @@ spec:
                 reason:
                   description: >-
                     Deleted: it was deleted or pruned. ReplicaDeleted: it was a replica of a set. NamespaceDeleted: its namespace was deleted.
-                    Rebuilt and Restored: its disk was replaced, and it has kept its snapshots.
+                    Rebuilt and Restored: its disk was replaced, and it has kept its snapshots. Swapped: it went to the member of the item that
+                    replaced this disk. Healed: healing recreated it elsewhere. Stray: its host has a disk that the cluster does not expect
+                    there, which may hold the newest data. A stray never expires, and is never dropped for space.
                   type: string
                   maxLength: 32
-                  enum: [Deleted, ReplicaDeleted, NamespaceDeleted, Rebuilt, Restored]
+                  enum: [Deleted, ReplicaDeleted, NamespaceDeleted, Rebuilt, Restored, Swapped, Healed, Stray]
                 erasedBy:
                   description: >-
                     The user whose request erased it, if that is known.
@@ -103,9 +105,19 @@ spec:
                   format: date-time
                 expiresAt:
                   description: >-
-                    When the disk is erased for good, unless its pool runs short of space earlier.
+                    When the disk is erased for good, unless its pool runs short of space earlier. A stray has the year 9999.
                   type: string
                   format: date-time
+                inUseSince:
+                  description: >-
+                    When the disk was created, or last replaced. It was in use from then until erasedAt.
+                  type: string
+                  format: date-time
+                group:
+                  description: >-
+                    The same for the disks of an instance and its volumes that were replaced together.
+                  type: string
+                  maxLength: 300
                 pool:
                   description: >-
                     The StoragePool that has the disk.
@@ -236,6 +248,21 @@ spec:
                   type: string
                   maxLength: 400
                   pattern: ^[a-z0-9][a-z0-9._-]*$
+                usedBytes:
+                  description: >-
+                    The space of the disk and its snapshots, once it is measured. Data that it shares with other disks is
+                    included.
+                  type: integer
+                  format: int64
+                  minimum: 0
+                reservedBy:
+                  description: >-
+                    Internal. While the BackupRestore of this name runs, the item is neither erased nor restored by another.
+                  type: string
+                  maxLength: 253
+                spaceNeeded:
+                  description: Internal. A restore needs its space, so its member drops it, and keeps this object until the space is free.
+                  type: boolean
                 nextDisk:
                   description: >-
                     Internal. The name that a restore has requested for the disk.

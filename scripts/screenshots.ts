@@ -121,9 +121,7 @@ const [directory, docsDirectory] = [
 
 await using cleanUp = new AsyncDisposableStack();
 const cluster =
-  flags.kubeconfig === ''
-    ? await startTestCluster({ name: 'shots', subnet: 169, members: 3, hasTrash: true })
-    : undefined;
+  flags.kubeconfig === '' ? await startTestCluster({ name: 'shots', subnet: 169, members: 3 }) : undefined;
 cleanUp.defer(() => cluster?.remove());
 const env = cluster?.kubectlEnv ?? { ...process.env, KUBECONFIG: flags.kubeconfig };
 if (cluster !== undefined) {

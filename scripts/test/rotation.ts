@@ -40,6 +40,7 @@ export const notInCi: Readonly<Record<string, string>> = {
   'long/mixed-disruptions.test.ts': needsDownload,
   'long/two-releases.test.ts': needsDownload,
   'long/guest-member.test.ts': needsZfs,
+  'long/guest-power-cuts.test.ts': needsZfs,
   'long/zfs-killed.test.ts': needsZfs,
   'long/zfs.test.ts': needsZfs,
 };

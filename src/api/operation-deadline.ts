@@ -1,10 +1,13 @@
 import type { Operation } from './generated/operation.ts';
+import { bringsBack, restoresVolumes } from './operation.ts';
+import { longestDiskWorkMs } from './storage/disk-work.ts';
 
 const defaultTimeoutSeconds = 86_400;
 
-export function findDeadlineMs({ metadata, spec }: Operation): number {
+export function findDeadlineMs({ metadata, spec, status }: Operation): number {
   if (spec.request !== undefined) return Infinity;
-  return (
-    Date.parse(metadata.creationTimestamp ?? '') + (spec.timeoutSeconds ?? defaultTimeoutSeconds) * 1_000
-  );
+  const isCopying =
+    status?.applied === true && (spec.to !== undefined || bringsBack(spec) || restoresVolumes(spec));
+  const { timeoutSeconds = isCopying ? longestDiskWorkMs / 1_000 : defaultTimeoutSeconds } = spec;
+  return Date.parse(metadata.creationTimestamp ?? '') + timeoutSeconds * 1_000;
 }

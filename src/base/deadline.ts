@@ -5,6 +5,8 @@ export interface Deadline extends Disposable {
   readonly signal: AbortSignal;
   /** Cancels the timeout. The signal then aborts only with `parent`. */
   lift(): void;
+  /** Starts the timeout again, for work that has made progress. */
+  renew(): void;
 }
 
 export class DeadlineError extends Error {
@@ -16,15 +18,20 @@ export function createDeadline(clock: Clock, ms: number, doing: string, parent?:
   const controller = new AbortController();
   // Avoids AbortSignal.any(), whose bookkeeping for the garbage collector would add a cost to every request.
   const follow = (): void => controller.abort(parent?.reason);
-  const cancel = clock.after(ms, () => {
+  const expire = (): void => {
     parent?.removeEventListener('abort', follow);
     controller.abort(new DeadlineError(`timed out after ${ms} ms while ${doing}`));
-  });
+  };
+  let cancel = clock.after(ms, expire);
   if (parent?.aborted === true) follow();
   else parent?.addEventListener('abort', follow, { once: true });
   return {
     signal: controller.signal,
-    lift: cancel,
+    lift: () => cancel(),
+    renew() {
+      cancel();
+      cancel = clock.after(ms, expire);
+    },
     [Symbol.dispose]() {
       cancel();
       parent?.removeEventListener('abort', follow);

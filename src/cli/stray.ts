@@ -1,6 +1,6 @@
 import { ignoreReasons } from '../api/api-error.ts';
 import type { Instance } from '../api/generated/instance.ts';
-import { instances, members } from '../api/generated/resources.ts';
+import { instances, members, storageVolumes } from '../api/generated/resources.ts';
 import { isUnheard } from '../api/healing/is-unheard.ts';
 import { straysOf, type Stray } from '../api/healing/strays.ts';
 import { discardAnnotation, restoreAnnotation } from '../api/names.ts';
@@ -13,6 +13,7 @@ import type { ClusterConnection } from './shared/cluster-connection.ts';
 import { getMember } from './cluster/shared/member-access.ts';
 import type { GlobalFlags } from './program/flags.ts';
 import { UsageError } from '../base/usage-error.ts';
+import { restoreStray } from './trash.ts';
 
 const titles = ['ID', 'NAMESPACE', 'NAME', 'MEMBER', 'STATE', 'REASON'];
 const adoptAgainMs = 30;
@@ -53,13 +54,19 @@ async function adopt(connection: ClusterConnection, stray: FoundStray): Promise<
   const { clusterApi, signal } = connection;
   const { manifest, member, namespace, name, reason } = stray;
   const what = `${namespace}/${name}`;
+  if (
+    stray.inTrash === true &&
+    (reason === 'PlacedElsewhere' ||
+      (isVolume(stray) && !(await clusterApi.get(storageVolumes, stray, signal))))
+  )
+    return restoreStray(connection, stray);
   if (isVolume(stray))
     throw new UsageError(
       `${what} is a volume, which cannot be adopted: it is ${stray.id} in its pool on ${member}`,
     );
   if (reason === 'PlacedElsewhere') {
     throw new UsageError(
-      `${what} already exists on another member. To use the copy on ${member}, delete the instance first. If it has volumes, they would not come back: copy what you need from the pool on ${member} instead`,
+      `${what} already exists on another member. From feature level 6 on, its stray on ${member} goes to the trash once it has stopped, and can be adopted then`,
     );
   }
   if (manifest === undefined) {
@@ -92,7 +99,7 @@ async function makeWay({ clusterApi, signal }: ClusterConnection, name: ObjectNa
   if (current.status?.member !== undefined) {
     const what = formatKey(name);
     throw new UsageError(
-      `instance ${what} already exists in the cluster; delete that instance before adopting the stray. The stray's disk is kept`,
+      `instance ${what} already exists in the cluster; delete that instance before adopting the stray, or swap the two with "muster trash restore". The stray's disk is kept`,
     );
   }
   // On a conflict it may just have been placed, so the caller checks again.
@@ -113,7 +120,7 @@ export async function discardStrays(
       `an instance on ${used.member} is using ${used.id}; stop or discard that instance first`,
     );
   const names = chosen.map(({ id, member }) => `${id} on ${member}`).join(', ');
-  if (chosen.some((stray) => !isVolume(stray)))
+  if (chosen.some((stray) => !isVolume(stray) && stray.inTrash === true))
     console.error(
       'note: if an instance was healed from a standby copy, this also deletes the newer files of its volumes on that host',
     );

@@ -1,18 +1,27 @@
 import { ignoreReasons } from '../api/api-error.ts';
 import { findCondition } from '../api/conditions.ts';
+import { formatAge } from '../api/formats/human-age.ts';
+import { humanizeBytes } from '../api/formats/quantity.ts';
 import type { Operation, OperationSpec } from '../api/generated/operation.ts';
 import { operations, trashItems } from '../api/generated/resources.ts';
 import type { TrashItem } from '../api/generated/trash-item.ts';
 import { systemNamespace } from '../api/names.ts';
 import { buildBackupOperation } from '../api/operation.ts';
 import { nameSource, snapshotSources } from '../api/storage/snapshot-source.ts';
-import { erasingReason, sortTrashOldestFirst } from '../api/storage/trash.ts';
+import { isCompanion } from '../api/storage/trash-companions.ts';
+import {
+  erasingReason,
+  sortTrashOldestFirst,
+  isStrayItem,
+  readUseMs,
+  swapGroupPrefix,
+} from '../api/storage/trash.ts';
 import { plainLine } from '../base/plain-line.ts';
 import { UsageError } from '../base/usage-error.ts';
 import type { Target } from '../operations/step.ts';
 import { waitFor } from '../runtime/wait-for.ts';
 import { requireNamespace } from './instance/shared/require-existing.ts';
-import type { OutputFlags } from './program/flags.ts';
+import { type OutputFlags, longestMs } from './program/flags.ts';
 import { confirm } from './shared/ask.ts';
 import type { ClusterConnection } from './shared/cluster-connection.ts';
 import { formatObjects, type Column } from './shared/output.ts';
@@ -23,10 +32,8 @@ interface RestoreFlags {
   readonly volume?: string;
   readonly as?: string;
   readonly overwrite?: boolean;
+  readonly keepVolumes?: boolean;
 }
-
-/** The timeout of an erasure. A disk with many files takes long to erase, and its member reports no progress. */
-const erasureMs = 3 * 3_600_000;
 
 const columns: readonly Column<TrashItem>[] = [
   { title: 'ITEM', cell: ({ metadata }) => metadata.name },
@@ -35,10 +42,15 @@ const columns: readonly Column<TrashItem>[] = [
   { title: 'REASON', cell: ({ spec }) => spec.reason },
   { title: 'BY', cell: ({ spec }) => spec.erasedBy ?? '' },
   { title: 'ERASED', cell: ({ spec }) => spec.erasedAt.replace(/\.\d+Z$/, 'Z') },
-  { title: 'EXPIRES', cell: ({ spec }) => spec.expiresAt },
+  { title: 'EXPIRES', cell: (item) => (isStrayItem(item) ? 'never' : item.spec.expiresAt) },
   { title: 'SNAPSHOTS', cell: ({ spec }) => `${spec.snapshots?.length ?? 0}`, isWide: true },
   { title: 'POOL', cell: ({ spec }) => spec.pool, isWide: true },
   { title: 'MEMBER', cell: ({ spec }) => spec.member ?? '', isWide: true },
+  {
+    title: 'SIZE',
+    cell: ({ status }) => (status?.usedBytes === undefined ? '' : humanizeBytes(status.usedBytes)),
+  },
+  { title: 'IN-USE', cell: (item) => formatAge(readUseMs(item) / 1_000) },
 ];
 
 export async function listTrash(connection: ClusterConnection, { output }: OutputFlags): Promise<void> {
@@ -51,9 +63,24 @@ export async function restoreTrash(
   flags: RestoreFlags,
 ): Promise<void> {
   const { clusterApi, namespace, signal } = connection;
-  const { as, overwrite } = flags;
+  const { as, overwrite, keepVolumes = false } = flags;
   if (as === '') throw new UsageError('--as needs a name');
-  const { metadata, spec } = await chooseItem(connection, word, flags);
+  const item = await chooseItem(connection, word, flags);
+  const { metadata, spec } = item;
+  if (keepVolumes && spec.of.kind !== 'Instance')
+    throw new UsageError('--keep-volumes applies only to an instance');
+  if (
+    flags.volume !== undefined &&
+    as === undefined &&
+    overwrite === true &&
+    (await isSwappedWithInstance(connection, item))
+  ) {
+    console.error(
+      `Note: it has come back with its instance already; to undo that for the volume alone, name the item ${metadata.name}`,
+    );
+    console.log(`${nameSource(spec.of)} restored`);
+    return;
+  }
   const of = { kind: spec.of.kind, name: spec.of.name };
   const target = { ...of, name: as ?? of.name };
   const existing = await clusterApi.get<Target>(
@@ -67,6 +94,7 @@ export async function restoreTrash(
     );
   const trashItem: OperationSpec['trashItem'] = {
     name: metadata.name,
+    ...(of.kind === 'Instance' && { withVolumes: !keepVolumes }),
     ...(metadata.namespace !== namespace && { namespace: systemNamespace }),
   };
   const request = { of, trashItem, to: as === undefined ? undefined : { name: as }, overwrite };
@@ -78,6 +106,23 @@ export async function restoreTrash(
   console.log(`${nameSource(target)} restored`);
 }
 
+/** A script for release 0.4.0 overwrites the instance and then its volume, which must not swap the volume back. */
+async function isSwappedWithInstance(connection: ClusterConnection, item: TrashItem): Promise<boolean> {
+  if (item.spec.group?.startsWith(swapGroupPrefix) !== true) return false;
+  return (await fetchItems(connection, connection.namespace)).some((root) => isCompanion(root, item));
+}
+
+/** Brings back a stray that is in the trash, in place of whatever has its name. */
+export async function restoreStray(
+  connection: ClusterConnection,
+  { id, member, namespace }: Readonly<Record<'id' | 'member' | 'namespace', string>>,
+): Promise<void> {
+  const { items } = await connection.clusterApi.list(trashItems, {}, connection.signal);
+  const item = items.find(({ spec }) => spec.disk === id && spec.member === member);
+  if (item === undefined) throw new UsageError(`${id} is no longer in the trash`);
+  await restoreTrash({ ...connection, namespace }, item.metadata.name, { overwrite: true });
+}
+
 export async function purgeTrash(
   connection: ClusterConnection,
   names: readonly string[],
@@ -87,8 +132,11 @@ export async function purgeTrash(
   if (all === names.length > 0) throw new UsageError('either name items or pass --all');
   await requireNamespace(connection, namespace);
   const known = await fetchItems(connection, namespace);
+  // Before strays were in the trash, a script could empty it without losing them.
+  for (const { metadata } of all ? known.filter(isStrayItem) : [])
+    console.error(`Note: the stray ${metadata.name} is kept; name it to erase it`);
   const chosen = all
-    ? known
+    ? known.filter((one) => !isStrayItem(one))
     : names.map(
         (name) => known.find((one) => one.metadata.name === name) ?? refuse(connection, `no item ${name}`),
       );
@@ -107,7 +155,7 @@ export async function purgeTrash(
       item,
       (seen) =>
         `${item.metadata.name} is ${isErasing(seen) ? 'still being erased' : 'erased once its member has answered'}`,
-      (seen) => (isErasing(seen) ? erasureMs : undefined),
+      (seen) => (isErasing(seen) ? longestMs : undefined),
     );
 }
 

@@ -183,7 +183,7 @@ export function buildInstanceDeps(instance: Instance, world: World, clock: Clock
     memberOfSnapshot: (name) => informers.snapshots.get(keyBeside(instance, name))?.status?.member,
     findPlace: world.findPlace,
     findUnfinished: (one) => findUnfinished(one, world, clock.now()),
-    findStray: (key) => world.ledger.findStray(key),
+    findStray: (one) => world.ledger.findStray(one),
     listUnreported: () => world.ledger.listUnreported(),
     assume: assumed.assume,
   };

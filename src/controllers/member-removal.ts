@@ -3,6 +3,7 @@ import type { KubernetesObject } from '../api/meta.ts';
 import { cloudNames } from '../api/names.ts';
 import { parseKey } from '../api/resource.ts';
 import { cephName, findLackWithout } from '../api/storage/ceph.ts';
+import { isStrayItem } from '../api/storage/trash.ts';
 import { isDeleting } from '../reconcilers/finalizers.ts';
 import type { DecommissionDeps } from '../reconcilers/member/decommission.ts';
 import { dropTrashItem } from '../runtime/drop-trash-item.ts';
@@ -28,7 +29,10 @@ export function createRemovalActions({ informers }: World, { clock, clusterApi, 
         if (!isDeleting(metadata)) await clusterApi.delete(cephDisks, metadata, {}, signal);
     },
     async emptyTrash(member, signal) {
-      const items = informers.trashItems.list().filter(({ spec }) => spec.member === member);
+      // A stray stays on its host.
+      const items = informers.trashItems
+        .list()
+        .filter((one) => one.spec.member === member && !isStrayItem(one));
       for (const item of items.filter(({ metadata }) => !isDeleting(metadata)))
         await dropTrashItem({ clusterApi, events }, item, `member ${member} is removed`, signal);
       return items.every(

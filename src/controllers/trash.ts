@@ -6,7 +6,7 @@ import type { KubernetesObject } from '../api/meta.ts';
 import { systemNamespace } from '../api/names.ts';
 import { mayTearDown } from '../api/pending-deletion.ts';
 import { keyOf } from '../api/resource.ts';
-import { nameOrphanedItem, readTrashDisk, trashFinalizer } from '../api/storage/trash.ts';
+import { nameOrphanedItem, readTrashDisk, trashFinalizer, isStrayItem } from '../api/storage/trash.ts';
 import { isDeleting } from '../reconcilers/finalizers.ts';
 import type { ClusterApi } from '../runtime/cluster-api.ts';
 import { dropTrashItem } from '../runtime/drop-trash-item.ts';
@@ -53,10 +53,10 @@ export function createTrashController(
     const { metadata, spec, status } = item;
     const pool = storagePools.get(spec.pool);
     const isMemberGone = spec.member !== undefined && members.get(spec.member) === undefined;
-    // A pool that is being deleted keeps its items for as long as it is in use.
+    // A pool that is being deleted keeps its items for as long as it is in use. A stray uses it.
     const ending = isMemberGone
       ? `member ${spec.member}`
-      : pool === undefined || mayTearDown(pool)
+      : !isStrayItem(item) && (pool === undefined || mayTearDown(pool))
         ? `pool ${spec.pool}`
         : undefined;
     if (!isDeleting(metadata)) {

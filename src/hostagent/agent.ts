@@ -122,7 +122,7 @@ function hasSeveralNamespaces({ instances, volumes }: AgentInformers): boolean {
  */
 async function addLeftovers(
   { clock, host, logger }: HostAgentDeps,
-  { instances, networks, pools, standbys, volumes, zones }: ReturnType<typeof createLoops>,
+  { instances, networks, pools, standbys, strayItems, volumes, zones }: ReturnType<typeof createLoops>,
   known: Informer<Instance>,
   signal: AbortSignal,
 ): Promise<void> {
@@ -132,6 +132,7 @@ async function addLeftovers(
       for (const name of await pools.records.list()) pools.queue.add(name);
       for (const name of await networks.records.list()) networks.queue.add(name);
       for (const name of await zones.records.list()) zones.queue.add(name);
+      for (const disk of await strayItems.records.list()) strayItems.queue.add(disk);
       for (const stray of volumes.strays.list()) volumes.queue.add(formatKey(stray));
       for (const id of await volumes.records.list()) volumes.queue.add(keyOfVolumeId(id));
       for (const id of await standbys.records.list()) addInstance(standbys.queue, ownerOfVolume(id));

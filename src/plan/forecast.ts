@@ -15,6 +15,7 @@ import type { SendAsController } from './effects/refused-replicas.ts';
 import { followSets } from './effects/replicas.ts';
 import { followRequests } from './effects/requests.ts';
 import { followSubvolumes } from './effects/subvolumes.ts';
+import { followTrashDrops } from './effects/trash.ts';
 import type { Scenario } from './scenario.ts';
 
 interface ForecastDeps {
@@ -48,6 +49,7 @@ export async function forecastAll(
   controllers.checkReferences(listWritten(scenario));
   await controllers.followMoves();
   await controllers.placeWaiting();
+  followTrashDrops(scenario);
   await controllers.followSurvival();
   followForwards(scenario, outages);
 }

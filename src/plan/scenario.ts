@@ -1,20 +1,15 @@
-import { formatTimestamp } from '../api/formats/timestamp.ts';
-import { clusters } from '../api/generated/resources.ts';
 import type { KubernetesObject } from '../api/meta.ts';
-import { clusterName } from '../api/names.ts';
 import type { Effect, PlannedObject } from '../api/plan.ts';
 import type { ObjectName, Resource } from '../api/resource.ts';
-import { snapshotSources } from '../api/storage/snapshot-source.ts';
-import { readRetentionHours } from '../api/storage/trash.ts';
 import { viewStore, type StoreView } from '../apiserver/admission/store-view.ts';
 import { prefixOf, storageKey } from '../apiserver/registry/storage-key.ts';
 import { decodeStoredJson } from '../apiserver/schema/decode-json.ts';
 import { encodeJson } from '../apiserver/schema/encode-json.ts';
-import { valueAt } from '../base/json-object.ts';
 import { memoize } from '../base/memoize.ts';
 import type { StoredEntry } from '../consensus/store/store.ts';
 import { describeRef, formatRef, refOf } from '../manifests/object-ref.ts';
 import { isDeleting } from '../reconcilers/finalizers.ts';
+import { describeUndo } from './describe-undo.ts';
 import type { OverlayStore } from './overlay-store.ts';
 
 /** One written object. `before` is absent if it is created, and `after` if it is deleted or being deleted. */
@@ -92,20 +87,7 @@ export class Scenario {
 
   /** Records the erasure of a disk, and the deadline for restoring it from the trash. */
   noteErasure(object: KubernetesObject, message: string, cause?: KubernetesObject): void {
-    const view = this.viewAfter();
-    const hours = readRetentionHours(view.get(clusters, { name: clusterName }));
-    // The deletion itself records `purge`, so the object as it was before lacks that.
-    const marked = Object.values<Resource<KubernetesObject>>(snapshotSources)
-      .filter(({ kind }) => kind === object.kind)
-      .map((resource) => view.get(resource, object.metadata))[0];
-    const skips =
-      valueAt(object, ['spec', 'ephemeral']) === true ||
-      valueAt(marked, ['status', 'deletion', 'purge']) === true;
-    const until = formatTimestamp(this.#nowMs + hours * 3_600_000);
-    const undo =
-      hours === 0 || skips
-        ? ''
-        : `; "muster trash restore" can undo that for ${hours} hour${hours === 1 ? '' : 's'}, until ${until}`;
+    const undo = describeUndo(this.before, this.viewAfter(), object, this.#nowMs);
     this.note(object, { type: 'Erase', message: message + undo }, cause);
   }
 

@@ -3,6 +3,7 @@ import { findCondition, isTrue } from '../api/conditions.ts';
 import type { Condition, KubernetesObject } from '../api/meta.ts';
 import { readyCondition } from '../api/report-condition.ts';
 import type { Resource } from '../api/resource.ts';
+import { longestDiskWorkMs } from '../api/storage/disk-work.ts';
 import { systemClock } from '../base/clock.ts';
 import type { ApiEndpoint } from '../runtime/api-connection.ts';
 import type { ClusterApi } from '../runtime/cluster-api.ts';
@@ -28,8 +29,6 @@ export interface Client {
 
 /** Temporary Snapshots and Images expire after this time, in case the process that created them dies. */
 export const temporaryMs = 24 * 3_600_000;
-/** The timeout for copying a disk, during which a member reports no progress. */
-const copyLimitMs = 12 * 3_600_000;
 const troubleReasons = ['Failed', 'MemberOffline', 'NoSuitableMember', 'NotAllowed'];
 const pollMs = 300;
 
@@ -60,7 +59,7 @@ export function waitFor<T extends Awaited>(
   resource: Resource<T>,
   { metadata: { name, uid } }: T,
   isDone: (seen: T) => Promise<boolean> | boolean,
-  limitMs = copyLimitMs,
+  limitMs = longestDiskWorkMs,
 ): Promise<T> {
   const endMs = systemClock.monotonicMs() + limitMs;
   return watchUntil(client, resource, { namespace: client.namespace, name }, async (seen) => {

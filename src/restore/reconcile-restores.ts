@@ -26,6 +26,7 @@ import { outlastElection } from '../runtime/outlast-election.ts';
 import { retryOnConflict } from '../runtime/retry-on-conflict.ts';
 import { createWorkQueue, type WorkResult } from '../runtime/work-queue.ts';
 import { longestRunMs } from './apply/claim-instances.ts';
+import { finishSwaps } from './apply/swap-disks.ts';
 import { findRivals } from './plan/plan-refill.ts';
 import type { Job } from './restore-job.ts';
 import { runRestore, type Outcome, type RunDeps } from './run-restore.ts';
@@ -151,11 +152,16 @@ async function attempt(
       },
     };
   };
+  const progress = { isCommitted: false };
   /** Undoes the restore. Returns false if it is too late for that. */
   const undo = async (message: string): Promise<boolean> => {
     const said = { reason: 'Undoing', message: `undoing its changes: ${message}` };
     const { status } = await writeStatus(deps, restore, { upload: undefined }, said, lasting);
-    if (status?.committed === true) return false;
+    if (status?.committed === true) {
+      progress.isCommitted = true;
+      await finishSwaps(buildJob(lasting), status.restored ?? []);
+      return false;
+    }
     if (status?.items !== undefined) await undoRefill(buildJob(lasting), status.items, message);
     if (status?.restored === undefined) return true;
     await undoRestore(buildJob(lasting), status.restored);
@@ -176,8 +182,8 @@ async function attempt(
     }
   } catch (error) {
     lasting.throwIfAborted();
-    // A refill has overwritten nothing, so its undo is simply tried again.
-    if (of === undefined) throw error;
+    // A refill has overwritten nothing, so its undo is simply tried again. So is the rest of a swap.
+    if (of === undefined || progress.isCommitted) throw error;
     const message = `${outcome?.message ?? 'it was interrupted'}; it could not be undone, and keeps its instances stopped until you delete it; status.restored lists what to check: ${describeError(error)}`;
     outcome = { phase: 'Failed', reason: 'UndoFailed', message };
   }

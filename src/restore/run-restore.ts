@@ -1,4 +1,5 @@
 import { isApiError } from '../api/api-error.ts';
+import { resourceQuotas } from '../api/builtin.ts';
 import { isRestoreFinished, restoreRefusedReason, restoreRejectedReason } from '../api/cluster/backup.ts';
 import { hasFeature } from '../api/cluster/features.ts';
 import type { BackupRestoreOf } from '../api/generated/backup-restore.ts';
@@ -9,20 +10,22 @@ import {
   members,
   storagePools,
   storageVolumes,
+  trashItems,
 } from '../api/generated/resources.ts';
 import type { SnapshotOf } from '../api/generated/snapshot.ts';
 import { referToTarget } from '../api/operation.ts';
 import { readDiskID } from '../api/storage/disk-requests.ts';
+import type { StorageQuota } from '../api/storage/trash-drops.ts';
 import type { PlaceDeps } from '../backup/open-place.ts';
 import { describeError } from '../base/describe-error.ts';
 import { applyPlan, tryPlan } from './apply/apply-plan.ts';
 import { claimInstance, isClaimedBy, longestRunMs } from './apply/claim-instances.ts';
-import { listAffected } from './apply/overwrite-disks.ts';
 import { refillDisks } from './apply/refill-disks.ts';
 import { planSnapshotRestore, restoreWithVolumes } from './apply/restore-with-volumes.ts';
 import { listAll, poll } from './client.ts';
 import { restoredKinds } from './kinds.ts';
 import { checkSpace } from './plan/check-space.ts';
+import { listAffected } from './plan/list-affected.ts';
 import { findRivals, planRefill } from './plan/plan-refill.ts';
 import { isOnline, type ClusterFacts, type RestorePlan, type Subject } from './plan/restore-plan.ts';
 import { listPresent, patchIfUnchanged, type Job } from './restore-job.ts';
@@ -88,8 +91,7 @@ async function planWithClaims(
   await job.report('checking the cluster');
   for (let round = 1; ; round += 1) {
     const facts = await readFacts(job, of);
-    const plan = await source.plan(facts);
-    checkSpace(facts, plan, await readStaging(deps, job, facts));
+    const plan = await withSpace(deps, job, facts, await source.plan(facts));
     checkDiskID(job, (of.kind === 'Instance' ? plan.instances : plan.volumes)[0]?.existing);
     await tryPlan(job, plan);
     await checkRivals(
@@ -102,6 +104,23 @@ async function planWithClaims(
     if (round > maxRounds) throw new Error('the instances that it overwrites keep changing');
     for (const instance of unclaimed) await claimInstance(job, instance);
   }
+}
+
+async function withSpace(
+  deps: RunDeps,
+  job: Job,
+  facts: ClusterFacts,
+  plan: RestorePlan,
+): Promise<RestorePlan> {
+  const items = hasFeature(facts, 'trashSwaps') ? await listAll(job.own, trashItems) : [];
+  const quotas = await listAll<StorageQuota>(job.own, resourceQuotas);
+  const drops = checkSpace(facts, plan, await readStaging(deps, job, facts), { items, quotas });
+  // The requester may not be allowed to know the items of other namespaces.
+  const notes = drops.map(
+    ({ metadata: { name, namespace } }) =>
+      `${namespace === facts.namespace ? `trash item ${name}` : 'a trash item of another namespace'} is dropped for space`,
+  );
+  return { ...plan, drops, notes: [...notes, ...plan.notes] };
 }
 
 /** Accepts a refill. That cancels any older refill of the same objects, and this function waits for it to end. */
@@ -133,10 +152,8 @@ function openSource(deps: RunDeps, job: Job, of: BackupRestoreOf): Promise<Plann
 
 async function readFacts(job: Job, of: BackupRestoreOf): Promise<ClusterFacts> {
   const { spec } = job.restore;
-  // Restoring an instance from the trash leaves its volumes alone by default, because they have their own items.
-  const { keepVolumes = spec.trashItem && of.kind === 'Instance' } = spec;
   return {
-    request: { ...spec, of, keepVolumes },
+    request: { ...spec, of },
     namespace: job.own.namespace,
     present: (await Promise.all(restoredKinds.map((resource) => listPresent(job, resource)))).flat(),
     instances: await listAll(job.own, instances),

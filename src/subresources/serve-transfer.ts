@@ -16,6 +16,7 @@ import type {
 } from '../apiserver/subresources/streamed-subresource.ts';
 import type { Clock } from '../base/clock.ts';
 import { describeError } from '../base/describe-error.ts';
+import { repeat } from '../base/repeat.ts';
 import { uidOf } from '../hostagent/agent-tools.ts';
 import type { Host } from '../hostagent/host.ts';
 import type { LiveTarget } from '../hostagent/instance/driver.ts';
@@ -119,6 +120,16 @@ async function serve(
     throw apiError('ServiceUnavailable', `member ${memberName} has just started`, { retryAfterSeconds: 1 });
   if (sending === undefined) return sendMachine(asked, host, allowsLiveMoves);
   await answer(asked, async function* () {
+    using stack = new DisposableStack();
+    // A survey lists every file before it answers, and its JSON may begin with spaces.
+    if (sending.call.kind === 'survey')
+      stack.defer(
+        repeat(
+          clock,
+          () => transferSilenceMs / 2,
+          () => asked.response.write(' '),
+        ),
+      );
     const { driver, pool } = await findVolumePool(host, sending.volume);
     yield* driver.send(pool, { ...sending, input: request }, signal);
   });

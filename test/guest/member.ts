@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { useGuestHost } from '../support/guest/guest-host.ts';
 import { useGuestMember } from '../support/guest/guest-member.ts';
 import { installZfs } from '../support/guest/zfs-host.ts';
+import { checkUndo, writeRandom } from '../support/workloads/check-undo.ts';
 import { checkWriteOrder } from '../support/workloads/write-order.ts';
 
 const guest = useGuestHost();
@@ -48,5 +49,31 @@ describe('a capture on ZFS', () => {
       rootPool: 'ordered',
       volumePool: 'ordered',
     });
+  });
+});
+
+describe('the trash', () => {
+  for (const [driver, measure] of [
+    [
+      'lvm',
+      `lvs --noheadings --units b --nosuffix -S segtype=thin-pool -o lv_size,data_percent | awk '{ print $1, $1 * $2 / 100 }'`,
+    ],
+    ['zfs', `zpool sync; zfs list -Hpo used,available muster-zfs | awk '{ print $1 + $2, $1 }'`],
+  ] as const) {
+    it(`swaps a disk on ${driver}, and drops no more than a shortage needs`, () => {
+      muster(`storage create ${driver} ${driver} size=512MiB${driver === 'lvm' ? ' volume.size=1GiB' : ''}`);
+      return checkUndo(runWords, driver, (name) => {
+        const [total = 0, used = 0] = run(measure).split(' ').map(Number);
+        return runWords(['exec', name, '--', 'sh', '-c', writeRandom((0.96 * total - used) / 1024 ** 2)]);
+      });
+    });
+  }
+
+  it('gives a new disk in a thick pool the space of an item', () => {
+    muster('storage create thick lvm size=512MiB lvm.use_thinpool=false volume.size=300MiB');
+    muster('create busybox first --storage thick');
+    muster('delete first');
+    muster('create busybox second --storage thick');
+    assert.doesNotMatch(muster('trash list'), /first/);
   });
 });

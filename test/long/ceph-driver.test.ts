@@ -1,14 +1,16 @@
 import { useCephHosts } from '../support/ceph/ceph-hosts.ts';
 import { describeBlockDriver } from '../support/contracts/block-driver-contract.ts';
+import { describePowerCuts } from '../support/contracts/power-cut-contract.ts';
 import { describeRawDisk } from '../support/contracts/raw-disk-contract.ts';
 import { describeStorageDriver } from '../support/contracts/storage-driver-contract.ts';
 import { describeTransfer } from '../support/contracts/transfer-contract.ts';
 import { describeWholeDisk } from '../support/contracts/whole-disk-contract.ts';
 
 describe('long: the driver ceph', () => {
-  const { describePool } = useCephHosts('ceph');
+  const { describeCut, describePool } = useCephHosts('ceph');
 
   describeStorageDriver('ceph', describePool('contract'));
+  describePowerCuts('ceph', describeCut);
 
   describe('with two pools', () => {
     const [from, to] = [describePool('from'), describePool('to')];

@@ -5,15 +5,17 @@ import { findProcessesOf, sendSignal, waitUntilGone } from '../../scripts/lab/pr
 import { useCephHosts } from '../support/ceph/ceph-hosts.ts';
 import { describeCapsInDirectory } from '../support/ceph/ceph-users.ts';
 import { testFileSystem } from '../support/ceph/ceph.ts';
+import { describePowerCuts } from '../support/contracts/power-cut-contract.ts';
 import { describeStorageDriver } from '../support/contracts/storage-driver-contract.ts';
 
 const { signal } = new AbortController();
 const name = 'volume_default_data_1';
 
 describe('long: the driver cephfs', () => {
-  const { describePool, open } = useCephHosts('cephfs');
+  const { describeCut, describePool, open } = useCephHosts('cephfs');
 
   describeStorageDriver('cephfs', describePool('contract'));
+  describePowerCuts('cephfs', describeCut);
 
   describe('on two members', () => {
     const on = describePool('both');

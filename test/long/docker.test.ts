@@ -15,7 +15,6 @@ describe('long: Docker in an instance', function () {
     name: 'docker',
     subnet: 116,
     members: 3,
-    hasTrash: true,
     prepare: turnHealingOn,
   });
   const muster = (line: string) => runMuster(cluster(), line.replace('~', cluster().directory).split(' '));

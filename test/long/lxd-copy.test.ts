@@ -37,7 +37,6 @@ describe('long: lxc copy between Muster and LXD', function () {
     name: 'lxdcopy',
     subnet: 250,
     members: 2,
-    hasTrash: true,
     prepare: prepareMoves,
   });
   const lxdOf = (member: number) => path.join(cluster().lab.member(member).dataDirectory, 'lxd');

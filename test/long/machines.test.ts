@@ -15,7 +15,6 @@ describe('long: virtual machines, booted again and again', function () {
     name: 'vmboot',
     subnet: 159,
     members: 1,
-    hasTrash: true,
     prepare: importMachineImage,
   });
   const muster = (line: string) => runMuster(cluster(), line.split(' '));

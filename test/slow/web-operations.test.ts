@@ -21,7 +21,6 @@ describe('the web page: daily operations', function () {
     name: 'webops',
     subnet: 229,
     members: 1,
-    hasTrash: true,
     prepare: applyImage,
   });
   const flow = useBrowser(cluster);

@@ -1,12 +1,20 @@
 import assert from 'node:assert/strict';
 import { globSync } from 'node:fs';
 import { describeNetwork } from '../../scripts/lab/spec.ts';
-import { instances, snapshots, trashItems } from '../../src/api/generated/resources.ts';
+import { isTrue } from '../../src/api/conditions.ts';
+import {
+  instances,
+  snapshots,
+  trashItems,
+  networks,
+  storageVolumes,
+} from '../../src/api/generated/resources.ts';
 import { usePrompt } from '../support/clients/prompt.ts';
 import { runMuster, tryMuster } from '../support/clients/run-muster.ts';
 import { clusterTimeoutMs, useTestCluster } from '../support/cluster.ts';
 import { eventually } from '../support/eventually.ts';
 import { startGitServer } from '../support/servers/git-server.ts';
+import { checkUndo, writeRandom } from '../support/workloads/check-undo.ts';
 import { buildConfigMap, makeTenant } from '../support/workloads/git-objects.ts';
 import { applyImage, buildInstance, waitUntilReady } from '../support/workloads/instances.ts';
 import { addTenant } from '../support/workloads/tenants.ts';
@@ -18,7 +26,6 @@ describe('smoke: the trash of a new cluster', function () {
     name: 'trash',
     subnet: 76,
     members: 1,
-    hasTrash: true,
     prepare: applyImage,
   });
   const { muster } = usePrompt(cluster);
@@ -52,11 +59,6 @@ describe('smoke: the trash of a new cluster', function () {
         ],
       ),
     );
-    assert.match(
-      (await tryMuster(cluster(), ['trash', 'restore', '--instance', 'web'])).stderr,
-      /needs volume data/,
-    );
-    await muster('trash restore --volume data');
     await muster('trash restore --instance web');
     await untilReads('web', '/mark /data/mark', 'late\nfiles\n');
     assert.deepEqual(
@@ -77,11 +79,21 @@ describe('smoke: the trash of a new cluster', function () {
     await untilReads('copy', '/mark', 'last\n');
   });
 
-  it('brings back an instance that Git has pruned', async () => {
+  it('brings back an instance and its volume that Git has pruned, before or after the revert', async () => {
     await using server = await startGitServer({ host: `${describeNetwork(cluster().lab.spec)}.1` });
     await using api = cluster().openApi(1);
     const repository = await server.create('shop');
-    await repository.commit({ 'a.json': buildInstance('pruned'), 'b.json': buildConfigMap('stays') });
+    const devices = { data: { type: 'disk', disk: { volume: 'rows', path: '/data' } } } as const;
+    const files = {
+      'a.json': { ...buildInstance('pruned'), spec: { image: 'busybox', rebuild: 'once', devices } },
+      'v.json': {
+        apiVersion: storageVolumes.apiVersion,
+        kind: storageVolumes.kind,
+        metadata: { name: 'rows' },
+        spec: { pool: 'local' },
+      },
+    };
+    await repository.commit({ ...files, 'b.json': buildConfigMap('stays') });
     await makeTenant(api, 'default');
     await cluster().kubectl([
       'patch',
@@ -93,14 +105,25 @@ describe('smoke: the trash of a new cluster', function () {
     ]);
     await muster(`git add shop ${repository.url} --service-account git --prune All`);
     await waitUntilReady(cluster(), ['pruned']);
-    await shell('pruned', 'echo pruned >/mark');
-    await repository.commit({ 'a.json': undefined });
-    await muster('git sync shop');
-    await cluster().kubectl(['wait', '--for=delete', 'instance/pruned']);
+    await shell('pruned', 'echo pruned | tee /mark >/data/mark');
+    await muster('snapshot pruned whole --with-volumes');
+    const sync = async (change: Parameters<typeof repository.commit>[0]) => {
+      await repository.commit(change);
+      await muster('git sync shop');
+    };
+    for (const isRevertedFirst of [true, false]) {
+      await sync({ 'a.json': undefined, 'v.json': undefined });
+      await cluster().kubectl(['wait', '--for=delete', 'instance/pruned', 'storagevolume/rows']);
+      assert.match(await muster('trash list'), /pruned +Deleted +system:serviceaccount:default:git/);
+      if (isRevertedFirst) await sync(files);
+      await muster('trash restore --instance pruned --overwrite');
+      if (!isRevertedFirst) await sync(files);
+      await waitUntilReady(cluster(), ['pruned']);
+      assert.equal(await shell('pruned', 'cat /mark /data/mark; rm /mark /data/mark'), 'pruned\npruned\n');
+      await muster('restore pruned whole');
+      await untilReads('pruned', '/mark /data/mark', 'pruned\npruned\n');
+    }
     await cluster().kubectl(['delete', 'gitrepository', 'shop']);
-    assert.match(await muster('trash list'), /pruned +Deleted +system:serviceaccount:default:git/);
-    await muster('trash restore --instance pruned');
-    await untilReads('pruned', '/mark', 'pruned\n');
   });
 
   it('shows the items of a deleted namespace only to administrators, who can restore them', async () => {
@@ -147,16 +170,37 @@ describe('smoke: the trash of a new cluster', function () {
     await untilReads('frail', '/mark', 'frail\n');
   });
 
-  it('drops an item from a btrfs pool that fills up, with an Event', async () => {
+  it('swaps a disk on btrfs, and drops no more than a shortage needs', async () => {
     await muster('storage create small btrfs size=512MiB');
-    for (const name of ['junk', 'needy']) await muster(`launch busybox ${name} --storage small`);
-    await shell('junk', 'dd if=/dev/zero of=/junk bs=1M count=200 conv=fsync');
-    await muster('delete --force junk');
-    await eventually('space for the other instance', 90_000, () =>
-      shell('needy', 'dd if=/dev/zero of=/data bs=1M count=300 conv=fsync'),
+    await checkUndo(
+      (words) => runMuster(cluster(), words),
+      'small',
+      async (name) => {
+        const free = await shell(name, "sync; df -m / | awk 'END { print $4 }'");
+        await shell(name, writeRandom(Number(free) - 20));
+      },
     );
     const events = await cluster().kubectl(['get', 'events', '--field-selector', 'reason=Dropped']);
-    assert.match(events, /junk cannot be restored any more: pool small is short of space/);
+    assert.match(events, /undone cannot be restored any more: pool small is short of space/);
+  });
+
+  it('gives an overwritten instance its address, although its MAC address changes', async () => {
+    await cluster().apply({
+      apiVersion: networks.apiVersion,
+      kind: networks.kind,
+      metadata: { name: 'wide' },
+      spec: { type: 'bridge', bridge: { mode: 'vxlan' } },
+    });
+    const readMac = () => shell('lease', 'cat /sys/class/net/eth0/address');
+    await muster('launch busybox lease --network wide');
+    const mac = await readMac();
+    await muster('delete --force lease');
+    await muster('launch busybox lease --network wide');
+    await muster('trash restore --instance lease --overwrite');
+    assert.deepEqual(
+      [isTrue((await cluster().get(instances, 'lease')).status, 'Serving'), await readMac()],
+      [true, mac],
+    );
   });
 
   it('refuses an item that a user has written', async () => {
@@ -174,7 +218,7 @@ describe('smoke: the trash of a new cluster', function () {
     const names = (await cluster().list(instances)).map(({ metadata }) => metadata.name);
     const { code, stderr } = await tryMuster(cluster(), ['delete', '--force', '--purge', ...names]);
     assert.deepEqual([code, stderr.includes('can undo')], [0, false], stderr);
-    await muster('storage volume delete local data --purge');
+    for (const name of ['data', 'rows']) await muster(`storage volume delete local ${name} --purge`);
     for (const namespace of ['default', 'muster-system'])
       await muster(`trash purge --all --yes -n ${namespace}`);
     await eventually('an empty pool', 30_000, async () =>

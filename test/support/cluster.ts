@@ -83,8 +83,8 @@ export interface TestClusterOptions {
   readonly runArguments?: (member: LabMember, directory: string) => readonly string[];
   /** Asked at each start of a member: what it runs with besides. */
   readonly runtime?: (member: LabMember) => MemberRuntime | undefined;
-  /** Leaves the trash on, as in a user's new cluster. By default it is off, so that a test can check that nothing is left. */
-  readonly hasTrash?: boolean;
+  /** The trash is on, as in a user's new cluster. Turn it off only to compare the whole content of a pool. */
+  readonly hasTrash?: false;
   /** What every test of the file needs. */
   readonly prepare?: (cluster: TestCluster) => Promise<void>;
 }
@@ -138,7 +138,7 @@ export async function startTestCluster(options: Omit<TestClusterOptions, 'prepar
     await lab.up(options.members, { prepare: (member) => provideImage(member.dataDirectory) });
     await writeContexts(cluster);
     await waitForMembers(cluster, options.members);
-    if (options.hasTrash !== true)
+    if (options.hasTrash === false)
       await cluster.kubectl(['patch', 'cluster', 'cluster', '--type=merge', '-p', '{"spec":{"trash":null}}']);
   } catch (error) {
     await cluster.printLogs();

@@ -23,7 +23,7 @@ interface Rules {
 }
 
 const purposes = {
-  backup: { prefix: 'backup-tmp', label: backupLabel, days: 2, hasHooks: true },
+  backup: { prefix: 'backup-tmp', label: backupLabel, days: 8, hasHooks: true },
   copy: { prefix: 'copy', days: 8 },
   export: { prefix: 'export', annotations: { [exportedAnnotation]: 'true' }, days: 1 },
   publish: { prefix: 'publish', days: 8 },

@@ -132,6 +132,10 @@ export interface BackupRestoreTrashItem {
    * muster-system for an item of a deleted namespace. Default: the namespace that is restored to.
    */
   namespace?: 'muster-system' | undefined;
+  /**
+   * Also restores the items of the instance's volumes that were erased with it. Default: true only for a stray.
+   */
+  withVolumes?: boolean | undefined;
 }
 /**
  * The user whose permissions, quotas and restrictions apply. Requires the permission to impersonate that user. Default: the creator.
@@ -262,7 +266,21 @@ export interface BackupRestoreStatusRestored {
    * Its name.
    */
   name: string;
+  swap?: BackupRestoreStatusRestoredSwap | undefined;
   former?: BackupRestoreStatusRestoredFormer | undefined;
+}
+/**
+ * Present once its disk is certain to be swapped with a TrashItem.
+ */
+export interface BackupRestoreStatusRestoredSwap {
+  /**
+   * The name of the TrashItem.
+   */
+  item: string;
+  /**
+   * The uid of the instance or volume.
+   */
+  uid: string;
 }
 /**
  * Present once the restore begins to overwrite it. A failed restore returns it to this state.

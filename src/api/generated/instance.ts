@@ -1453,6 +1453,11 @@ export interface InstanceStatus {
    * The digest of the image that the instance was actually created from; "none" for a VM that started empty.
    */
   imageDigest?: string | undefined;
+  swap?: InstanceStatusSwap | undefined;
+  /**
+   * Since when the disk has been in use. Absent if that is the creation of this object.
+   */
+  diskSince?: string | undefined;
   /**
    * Identifies the current content of the root disk. It changes with each restore or rebuild. An Operation that erases the disk must name it.
    */
@@ -2000,6 +2005,51 @@ export interface InstanceStatusRecovery {
    * The digest of the disk in the backup, which is transferred to the member like the content of an Image.
    */
   digest: string;
+}
+/**
+ * Internal. A restore is exchanging the disk with that of a TrashItem.
+ */
+export interface InstanceStatusSwap {
+  /**
+   * The spec.group of the item that the former disk becomes.
+   */
+  id: string;
+  /**
+   * The name of the item's disk in its pool.
+   */
+  disk: string;
+  /**
+   * That pool.
+   */
+  pool: string;
+  /**
+   * The Member that has it. Absent in a shared pool.
+   */
+  member?: string | undefined;
+  /**
+   * Its size limit.
+   */
+  sizeBytes?: number | undefined;
+  /**
+   * The Member that has the former disk, if that is another one.
+   */
+  from?: string | undefined;
+  /**
+   * The user who requested it.
+   */
+  by?: string | undefined;
+  /**
+   * The status.imageDigest of the former disk.
+   */
+  formerImageDigest?: string | undefined;
+  /**
+   * The status.diskSince of the former disk.
+   */
+  formerSince?: string | undefined;
+  /**
+   * What the member has done.
+   */
+  phase: 'Requested' | 'Done' | 'Failed';
 }
 /**
  * The disruption that is under way. An instance has one at a time: others wait for it, or are refused with its holder. Only deletion and healing do not wait. Needs feature level 5.

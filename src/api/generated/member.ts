@@ -518,6 +518,10 @@ export interface MemberStatusStrayVolume {
    */
   state: 'Volume' | 'VolumeInUse';
   /**
+   * Its disk is a TrashItem, and is in the way of no move and no replica.
+   */
+  inTrash?: boolean | undefined;
+  /**
    * Unknown: the cluster has no such volume. PlacedElsewhere: the cluster expects it on another member, but these files may be the only copy.
    */
   reason: 'Unknown' | 'PlacedElsewhere';
@@ -542,6 +546,10 @@ export interface MemberStatusStray {
    * Its state. Disk means that only its disk is left.
    */
   state: 'Running' | 'Stopped' | 'Disk';
+  /**
+   * Its disk is a TrashItem, and is in the way of no move and no replica.
+   */
+  inTrash?: boolean | undefined;
   /**
    * Unknown: the cluster has no instance of this name. Replaced: it has another one. PlacedElsewhere: it is placed on another member, and was stopped here.
    */

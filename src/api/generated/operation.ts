@@ -52,7 +52,7 @@ export interface OperationSpec {
   restorePoint?: string | undefined;
   trashItem?: OperationTrashItem | undefined;
   /**
-   * For RestoreBackup and RestoreTrash: replace the instance or volume if it exists, and the content of an instance's volumes. Each former disk is kept as a Snapshot. Default false.
+   * For RestoreBackup and RestoreTrash: replace the instance or volume if it exists, and the content of an instance's volumes. Each former disk is kept as a Snapshot, or in the trash if it is swapped with an item. Default false.
    */
   overwrite?: boolean | undefined;
   /**

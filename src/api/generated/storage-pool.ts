@@ -284,6 +284,10 @@ export interface StoragePoolStatusMember {
    */
   totalBytes?: number | undefined;
   /**
+   * Less than a tenth is available, so the member drops items from the trash.
+   */
+  shortOfSpace?: boolean | undefined;
+  /**
    * The used space, in bytes.
    */
   usedBytes?: number | undefined;

@@ -2,6 +2,7 @@
 import type { Condition, ObjectMeta } from '../meta.ts';
 import type {
   InstanceRestore,
+  InstanceStatusSwap,
   InstanceStatusRestored,
   InstanceStatusDeletion,
   InstanceStatusRecovery,
@@ -129,6 +130,15 @@ export interface StorageVolumeStatus {
    * True if this block volume is a raw volume of its pool, and not a file. In a shared pool, only such a volume can stay attached during a live move.
    */
   rawDisk?: boolean | undefined;
+  swap?: StorageVolumeStatusSwap | undefined;
+  /**
+   * Since when the disk has been in use. Absent if that is the creation of this object.
+   */
+  diskSince?: string | undefined;
+  /**
+   * Internal. A disk of an earlier epoch was left behind by a swap, and has data that no other member has.
+   */
+  setBackEpoch?: number | undefined;
   /**
    * Identifies the current content of the volume. It changes with each restore. An Operation that erases the disk must name it.
    */
@@ -226,6 +236,7 @@ export interface StorageVolumeStatusOperation {
   phase?: ('Waiting' | 'Blocked' | 'Started' | 'Done') | undefined;
 }
 export type StorageVolumeRestore = InstanceRestore;
+export type StorageVolumeStatusSwap = InstanceStatusSwap;
 export type StorageVolumeStatusRestored = InstanceStatusRestored;
 export type StorageVolumeStatusDeletion = InstanceStatusDeletion;
 export type StorageVolumeStatusRecovery = InstanceStatusRecovery;

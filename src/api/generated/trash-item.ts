@@ -18,9 +18,17 @@ export interface TrashItem {
 export interface TrashItemSpec {
   of: TrashItemOf;
   /**
-   * Deleted: it was deleted or pruned. ReplicaDeleted: it was a replica of a set. NamespaceDeleted: its namespace was deleted. Rebuilt and Restored: its disk was replaced, and it has kept its snapshots.
+   * Deleted: it was deleted or pruned. ReplicaDeleted: it was a replica of a set. NamespaceDeleted: its namespace was deleted. Rebuilt and Restored: its disk was replaced, and it has kept its snapshots. Swapped: it went to the member of the item that replaced this disk. Healed: healing recreated it elsewhere. Stray: its host has a disk that the cluster does not expect there, which may hold the newest data. A stray never expires, and is never dropped for space.
    */
-  reason: 'Deleted' | 'ReplicaDeleted' | 'NamespaceDeleted' | 'Rebuilt' | 'Restored';
+  reason:
+    | 'Deleted'
+    | 'ReplicaDeleted'
+    | 'NamespaceDeleted'
+    | 'Rebuilt'
+    | 'Restored'
+    | 'Swapped'
+    | 'Healed'
+    | 'Stray';
   /**
    * The user whose request erased it, if that is known.
    */
@@ -30,9 +38,17 @@ export interface TrashItemSpec {
    */
   erasedAt: string;
   /**
-   * When the disk is erased for good, unless its pool runs short of space earlier.
+   * When the disk is erased for good, unless its pool runs short of space earlier. A stray has the year 9999.
    */
   expiresAt: string;
+  /**
+   * When the disk was created, or last replaced. It was in use from then until erasedAt.
+   */
+  inUseSince?: string | undefined;
+  /**
+   * The same for the disks of an instance and its volumes that were replaced together.
+   */
+  group?: string | undefined;
   /**
    * The StoragePool that has the disk.
    */
@@ -127,6 +143,18 @@ export interface TrashItemStatus {
    * Internal. The name of the disk in its pool, once a restore has renamed it.
    */
   disk?: string | undefined;
+  /**
+   * The space of the disk and its snapshots, once it is measured. Data that it shares with other disks is included.
+   */
+  usedBytes?: number | undefined;
+  /**
+   * Internal. While the BackupRestore of this name runs, the item is neither erased nor restored by another.
+   */
+  reservedBy?: string | undefined;
+  /**
+   * Internal. A restore needs its space, so its member drops it, and keeps this object until the space is free.
+   */
+  spaceNeeded?: boolean | undefined;
   /**
    * Internal. The name that a restore has requested for the disk.
    */

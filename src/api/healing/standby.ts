@@ -45,9 +45,9 @@ export function readLineage({
   restored,
   diskID,
 }: Pick<InstanceStatus, 'diskID' | 'rebuilt' | 'restored'> = {}): string | undefined {
-  if ((rebuilt ?? restored) === undefined) return undefined;
   // The disk's initial ID is left out, so that copies from releases without disk IDs stay valid.
   const replaced = diskID?.endsWith('-0') === false ? [diskID] : [];
+  if ((rebuilt ?? restored ?? replaced[0]) === undefined) return undefined;
   return sha256Hex(JSON.stringify([rebuilt, restored?.snapshot, restored?.request, ...replaced])).slice(
     0,
     16,

@@ -1,10 +1,11 @@
 // A disk's contents are replaced when spec.restore, spec.rebuild, or an Operation in status.operation requests it.
+import { formatTimestamp } from '../formats/timestamp.ts';
 import type { ObjectMeta } from '../meta.ts';
 import type { InstanceSpec, InstanceStatus, InstanceStatusOperation } from '../generated/instance.ts';
 
 type Requests = Pick<InstanceSpec, 'rebuild' | 'restore'>;
 type Applied = Pick<InstanceStatus, 'rebuilt' | 'restored'>;
-type DiskStatus = Applied & Pick<InstanceStatus, 'diskID' | 'imageDigest' | 'operation'>;
+type DiskStatus = Applied & Pick<InstanceStatus, 'diskID' | 'diskSince' | 'imageDigest' | 'operation'>;
 
 /** The parts of an instance or volume that concern its disk. */
 export interface DiskOwner {
@@ -20,6 +21,10 @@ type StoredOwner = DiskOwner & { readonly metadata: Pick<ObjectMeta, 'uid'> };
  */
 export function readDiskID({ metadata: { uid = '' }, status }: StoredOwner): string {
   return status?.diskID ?? `${uid.slice(0, 8)}-0`;
+}
+
+export function nextDiskID(id: string): string {
+  return id.replace(/\d+$/, (count) => `${Number(count) + 1}`);
 }
 
 /** The requests in the spec that have not been carried out, in the order in which they will be. */
@@ -83,11 +88,15 @@ export function reportReplacement(
     before.rebuilt !== status.rebuilt ||
     before.imageDigest !== status.imageDigest ||
     !isSameRestore(before.restored, status.restored);
-  if (isDone || (isChanged && before.diskID !== undefined))
-    status.diskID = id.replace(/\d+$/, (count) => `${Number(count) + 1}`);
+  if (isDone || (isChanged && before.diskID !== undefined)) status.diskID = nextDiskID(id);
   else if ((recorded ?? before.imageDigest) !== undefined) status.diskID = id;
   const operation = findErasing(stored);
   if (operation === undefined) return;
   const isUnderway = operation.phase === 'Started' && phase === 'Waiting';
   status.operation = { ...operation, phase: isDone ? 'Done' : isUnderway ? 'Started' : phase };
+}
+
+/** Records the time if `reportReplacement` has found a new disk. */
+export function dateReplacement(stored: StoredOwner, status: DiskStatus, nowMs: number): void {
+  if (readDiskID({ ...stored, status }) !== readDiskID(stored)) status.diskSince = formatTimestamp(nowMs);
 }

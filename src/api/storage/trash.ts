@@ -1,5 +1,7 @@
 import { hasFeature } from '../cluster/features.ts';
 import type { Cluster } from '../generated/cluster.ts';
+import type { Instance } from '../generated/instance.ts';
+import type { StorageVolume } from '../generated/storage-volume.ts';
 import type { TrashItem } from '../generated/trash-item.ts';
 import { musterGroup } from '../meta.ts';
 
@@ -28,4 +30,24 @@ export function sortTrashOldestFirst(items: readonly TrashItem[]): readonly Tras
 /** Returns a TrashItem's name once its namespace is deleted, when it moves to one that only administrators can read. */
 export function nameOrphanedItem(namespace: string, name: string): string {
   return `${namespace}.${name}`;
+}
+
+/** The `expiresAt` of a stray. */
+export const neverExpires = '9999-12-31T23:59:59Z';
+/** Begins the `spec.group` of the disks that a swap has put into the trash. */
+export const swapGroupPrefix = 'swap-';
+
+/** A stray may hold the only copy of the newest data, so only a user erases it. */
+export function isStrayItem({ spec }: TrashItem): boolean {
+  return spec.reason === 'Stray';
+}
+
+export function readManifest({ spec }: TrashItem): Instance | StorageVolume {
+  return JSON.parse(spec.manifest) as Instance | StorageVolume; // a member wrote it from a valid object
+}
+
+/** Returns how long the disk was in use. An item of release 0.4.0 counts from the creation of its object. */
+export function readUseMs(item: TrashItem): number {
+  const { erasedAt, inUseSince = readManifest(item).metadata.creationTimestamp ?? erasedAt } = item.spec;
+  return Math.max(0, Date.parse(erasedAt) - Date.parse(inUseSince));
 }

@@ -9,12 +9,11 @@ import { findOwningSet } from '../../api/instance/instance-set.ts';
 import { clusterName, controllersGroup } from '../../api/names.ts';
 import { findDeadlineMs } from '../../api/operation-deadline.ts';
 import { findDueRequests } from '../../api/storage/disk-requests.ts';
+import { longestDiskWorkMs } from '../../api/storage/disk-work.ts';
 import { instancePrefix } from '../quota/prefixes.ts';
 import { conflict } from '../registry/refusals.ts';
 import type { AdmissionRule } from './admission-rule.ts';
 import { viewStore, type StoreView } from './store-view.ts';
-
-const longestMoveMs = 24 * 3_600_000;
 
 /** Refuses a request that cannot wait for the instance's claim, and keeps `status.claim` current in the same write. */
 export const admitClaim: AdmissionRule = ({ kind, place, object, stored, user }, { clock, store }) => {
@@ -76,7 +75,7 @@ function findStrandingMove(before: Instance, after: Instance, view: StoreView): 
 function publish(claim: Claim, instance: Instance, view: StoreView, nowMs: number): Claim {
   const { metadata, spec, status } = instance;
   const since = formatTimestamp(nowMs);
-  if (isMoveClaim(claim)) return { ...claim, since, deadline: formatTimestamp(nowMs + longestMoveMs) };
+  if (isMoveClaim(claim)) return { ...claim, since, deadline: formatTimestamp(nowMs + longestDiskWorkMs) };
   if (claim.action === 'Transfer') {
     const transfer = view.list(transfers, metadata.namespace).find((one) => one.status?.run === spec.hold);
     return { ...claim, since, ...(transfer && { holder: `Transfer ${transfer.metadata.name}` }) };

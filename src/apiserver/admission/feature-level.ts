@@ -28,6 +28,7 @@ import {
   storagePools,
   storageVolumes,
   transfers,
+  trashItems,
 } from '../../api/generated/resources.ts';
 import { hwaddrsAnnotation } from '../../api/instance/kept-hwaddrs.ts';
 import { heirAnnotation } from '../../api/link/failover.ts';
@@ -191,6 +192,10 @@ export const novelties: readonly Novelty[] = [
   [5, operations, 'spec', 'to', 'compression'],
   [5, resourceQuotas, 'spec', 'hard', /^muster\.dev\/(containers|processes|virtual-machines)$/],
   [5, namespaces, 'metadata', 'annotations', /^muster\.dev\/shares-(images|profiles)$/],
+  [6, trashItems, 'spec', 'reason', /^(Healed|Stray|Swapped)$/],
+  [6, instances, 'status', 'swap'],
+  [6, storageVolumes, 'status', 'swap'],
+  [6, storageVolumes, 'status', 'setBackEpoch'],
   [6, snapshots, 'spec', 'withVolumes'],
   [6, snapshots, 'spec', 'partOf'],
   [6, snapshots, 'spec', 'capture', 'volumes'],

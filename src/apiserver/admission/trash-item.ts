@@ -32,7 +32,11 @@ function findMemberProblem(
   }
   const { status } =
     (spec.of.kind === 'Instance' ? view.get(instances, spec.of) : view.get(storageVolumes, spec.of)) ?? {};
-  const isOwn = status?.member === member && (spec.member ?? member) === member;
+  // These disks are on a member that their object has left, if it exists at all.
+  const isLeftBehind = ['Healed', 'Stray', 'Swapped'].includes(spec.reason);
+  const isOwn = isLeftBehind
+    ? spec.member === member
+    : status?.member === member && (spec.member ?? member) === member;
   if (!isOwn) return `${spec.of.name} is not on member ${member}`;
   return [spec.of.namespace, systemNamespace].includes(place.namespace ?? '')
     ? undefined

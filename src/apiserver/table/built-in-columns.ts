@@ -1,7 +1,7 @@
+import { formatAgeOf } from '../../api/formats/human-age.ts';
 import { type JsonObject, asObject, asText, isJsonObject } from '../../base/json-object.ts';
 import type { ServedKind } from '../schema/served-kind.ts';
 import { type Column, printerColumn } from './column.ts';
-import { formatAgeOf } from './human-age.ts';
 import { compileJsonPath } from '../../api/formats/json-path.ts';
 
 type Cell = Column['cell'];

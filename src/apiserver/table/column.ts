@@ -1,6 +1,6 @@
+import { formatAgeOf } from '../../api/formats/human-age.ts';
 import type { JsonObject } from '../../base/json-object.ts';
 import type { PrinterColumn } from '../schema/served-kind.ts';
-import { formatAgeOf } from './human-age.ts';
 import { compileJsonPath } from '../../api/formats/json-path.ts';
 import { encodeJson } from '../schema/encode-json.ts';
 

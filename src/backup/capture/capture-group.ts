@@ -8,6 +8,7 @@ import type { Snapshot, SnapshotOf } from '../../api/generated/snapshot.ts';
 import { clusterName } from '../../api/names.ts';
 import { readyCondition } from '../../api/report-condition.ts';
 import { formatKey, keyOf } from '../../api/resource.ts';
+import { longestDiskWorkMs } from '../../api/storage/disk-work.ts';
 import { findSource, waitingForGroupReason } from '../../api/storage/snapshot-source.ts';
 import { atMostEvery } from '../../base/at-most-every.ts';
 import { describeError } from '../../base/describe-error.ts';
@@ -31,8 +32,6 @@ const maxSnapshots = 256;
 const memberCheckMs = 2_000;
 // How long a member may take to begin a snapshot, for example after a move.
 const patienceMs = 60_000;
-// The timeout for taking a snapshot. It is long because a pool without native snapshots copies the disk.
-const longestTakingMs = 6 * 3_600_000;
 const replaced = 'it was replaced by another object with the same name';
 
 /**
@@ -177,7 +176,7 @@ function evaluateTaking(
   if (ready?.reason === 'Failed') return { result: new Error(message) };
   // A snapshot that waits for its group gets twice as long, so that the one that blocks the group times out first.
   const limitsMs: Record<string, number> = {
-    Taking: longestTakingMs,
+    Taking: longestDiskWorkMs,
     [waitingForGroupReason]: 2 * patienceMs,
   };
   return waitedMs < (limitsMs[ready?.reason ?? ''] ?? patienceMs) ? undefined : { blocks: message };

@@ -6,6 +6,7 @@ import { backupRestores, instances } from '../../api/generated/resources.ts';
 import { isReady } from '../../api/instance/is-ready.ts';
 import type { ObjectMeta } from '../../api/meta.ts';
 import { readyCondition } from '../../api/report-condition.ts';
+import { longestDiskWorkMs } from '../../api/storage/disk-work.ts';
 import { describeError } from '../../base/describe-error.ts';
 import { briefLine } from '../../base/plain-line.ts';
 import { watchUntil } from '../../runtime/watch-until.ts';
@@ -23,7 +24,6 @@ interface Trial extends Candidate {
 
 const pollMs = 250;
 const defaultTimeoutSeconds = 300;
-const longestRestoreMs = 12 * 3_600_000;
 // How long an instance must keep running. Without a probe, an instance that crashes at once would otherwise pass.
 const steadySeconds = 5;
 
@@ -84,7 +84,7 @@ async function restore(
     of: { kind: 'Instance', namespace, name } as const,
   };
   await clusterApi.create(backupRestores, { apiVersion, kind, metadata, spec }, signal);
-  const untilMs = clock.monotonicMs() + longestRestoreMs;
+  const untilMs = clock.monotonicMs() + longestDiskWorkMs;
   await watchUntil({ clusterApi, clock, signal }, backupRestores, { name: metadata.name }, (seen) => {
     if (seen === undefined) throw new Error('not restored: its BackupRestore was deleted');
     if (seen.status?.phase === 'Succeeded') return true;
@@ -93,7 +93,7 @@ async function restore(
       throw new Error(`not restored: ${why?.message ?? 'the restore was cancelled'}`);
     }
     if (clock.monotonicMs() < untilMs) return undefined;
-    throw new Error(`not restored in ${longestRestoreMs / 3_600_000} hours`);
+    throw new Error(`not restored in ${longestDiskWorkMs / 3_600_000} hours`);
   });
 }
 

@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import { doesInCluster } from './flags.ts';
+import { doesInCluster, longestMs } from './flags.ts';
 
 /** `muster stray …`: instances and volumes that exist on a host, but that the cluster does not know there. */
 export function addStrayCommands(program: Command): void {
@@ -14,10 +14,12 @@ export function addStrayCommands(program: Command): void {
     .action(doesInCluster(async () => (await load()).listStrays));
   stray
     .command('adopt [strays...]')
-    .description('adopt strays unchanged, by ID or by unique name')
+    .description(
+      'adopt strays unchanged, by ID or by unique name; one of a healed instance is swapped with its disks',
+    )
     .option('--member <name>', 'only strays on this member, if several have a copy')
     .option('--all', 'all strays that have no instance in the cluster')
-    .action(doesInCluster(async () => (await load()).adoptStrays));
+    .action(doesInCluster(async () => (await load()).adoptStrays, longestMs));
   stray
     .command('discard <strays...>')
     .description('delete strays from their hosts, with their disks')

@@ -12,10 +12,11 @@ export function addTrashCommands(program: Command): void {
     .option('--instance <name>', 'the newest item of this instance')
     .option('--volume <name>', 'the newest item of this volume')
     .option('--as <name>', 'restore it under another name')
-    .option('--overwrite', 'replace the disk of an instance or volume that exists; its present disk is kept')
+    .option('--overwrite', 'swap it with the disk and settings of what has its name, which go to the trash')
+    .option('--keep-volumes', "leave an instance's volumes as they are")
     .action(doesInCluster(async () => (await load()).restoreTrash, longestMs));
   addNamespaced(trash, 'purge [items...]', 'erase items for good')
-    .option('--all', 'all items of the namespace')
+    .option('--all', 'all items of the namespace, except strays')
     .option('-y, --yes', 'do not ask for confirmation')
     .action(doesInCluster(async () => (await load()).purgeTrash, longestMs));
 }

@@ -28,7 +28,8 @@ export class WarningPrinter {
   readonly print = (text: string, request: WarnedRequest): void => {
     const isRequested = restatesRequest(text, request) || requestedEffects.get(this.command)?.test(text);
     // If the user asked for the erasure, print only the part of the Warning that explains how to undo it.
-    const [, subject, undo] = /^([^:]+): .*; ("muster trash restore" can undo .*)$/.exec(text) ?? [];
+    const [, subject, undo] =
+      /^([^:]+): .*; ("muster trash restore" can undo .*|it cannot be undone .*)$/.exec(text) ?? [];
     const line = isRequested === true ? undo && `Note: ${subject ?? ''}: ${undo}` : `Warning: ${text}`;
     if (line === undefined || this.#printed.has(text)) return;
     this.#printed.add(text);

@@ -82,6 +82,8 @@ const uploadGraceMs = { ofImport: 60_000, other: 3_000 };
 const firstLookMs = 1_000;
 const progressEveryMs = 10_000;
 export const longestImportMs = 3 * 3_600_000;
+/** That time starts again after this much data. A trickle must not hold a worker for ever. */
+const progressBytes = 1024 ** 3;
 const firstRetryMs = 10_000;
 const lastRetryMs = 15 * 60_000;
 // A permanent failure is rarely retried, because registries count each request for a manifest as a pull.
@@ -168,7 +170,14 @@ async function bring(
   const { arrivals, clock, failures, openSource } = deps;
   using deadline = createDeadline(clock, longestImportMs, `importing ${nameSource(stored)}`, signal);
   const wanted = stored.status?.digest ?? stored.spec.digest;
-  const checkSize = await readImageQuota(deps.clusterApi, stored, signal);
+  const checkQuota = await readImageQuota(deps.clusterApi, stored, signal);
+  let renewedAtBytes = 0;
+  const checkSize = (sizeBytes: number): void => {
+    checkQuota?.(sizeBytes);
+    if (sizeBytes - renewedAtBytes < progressBytes) return;
+    renewedAtBytes = sizeBytes;
+    deadline.renew();
+  };
   try {
     if (await takeFromBeside(deps, stored, { wanted, checkSize }, signal)) return;
   } catch (error) {

@@ -17,6 +17,7 @@ import { settleCopy } from '../move/settle-copy.ts';
 import { stopForHandover, type HandoverDeps } from '../move/stop-for-handover.ts';
 import { takeUpDisk, type TakeUpDeps } from '../move/take-up-disk.ts';
 import { converge, type ConvergeDeps } from './converge.ts';
+import { type SwapRootDeps, swapRootDisk } from './disk/swap-root-disk.ts';
 import type { Watches, Uses } from './instance-tools.ts';
 import { instanceHostName, hostNameOf } from './names.ts';
 import { removeDeleted, type RemoveDeletedDeps } from './remove-instance.ts';
@@ -31,6 +32,7 @@ type InstanceAgentDeps = ArriveDeps &
   HandoverDeps &
   LinkedLiveDeps &
   RemoveDeletedDeps &
+  SwapRootDeps &
   TakeUpDeps &
   Watches<'arriving' | 'leaving'>;
 
@@ -49,6 +51,7 @@ const placedSteps: readonly Step[] = [
   // Nothing runs until this member has claimed the instance's run lease. Not even a live-migrated VM is thawed.
   (_deps, stored) => (isUnclaimed(stored) ? wait : undefined),
   takeUpDisk,
+  swapRootDisk,
   finishJoin,
   (deps, stored, signal) =>
     isHeldStill(stored) && stored.status?.move?.live !== true
@@ -65,6 +68,7 @@ const deletionSteps: readonly Step[] = [
   (deps, stored) => (mayRemove(deps, stored) ? undefined : wait),
   drainInstance,
   takeUpDisk,
+  swapRootDisk,
   giveBack,
   removeDeleted,
 ];

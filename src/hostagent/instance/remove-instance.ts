@@ -179,7 +179,8 @@ export async function removeFromHost(
   return undefined;
 }
 
-async function removeGuest(
+/** Removes the container or VM, but not its disk. Returns the delay until the next check, or undefined when it is gone. */
+export async function removeGuest(
   { clock, driver, records }: RemoveDeps,
   hostName: string,
   id: string,

@@ -5,12 +5,12 @@ import { hasTunnels } from '../../api/network/network.ts';
 import { keyOf } from '../../api/resource.ts';
 import { cephName, isCephReady } from '../../api/storage/ceph.ts';
 import { isSharedDriver } from '../../api/storage/is-shared-driver.ts';
+import type { WorkQueue } from '../../runtime/work-queue.ts';
 import { configFileOf } from '../ceph/format-config.ts';
 import { mergeKeys, ownKeys, relatedKeys } from '../../runtime/key-stream.ts';
 import { followNics, followReferences } from '../follow-references.ts';
 import { followRelations, type AgentInformers } from '../informers.ts';
 import { createInstanceDisks } from '../instance/disk/create-instance-disks.ts';
-import type { InstanceRecords } from '../instance/instance-records.ts';
 import { endDiskUsers } from '../instance/disk/end-disk-users.ts';
 import { ownerOfVolume, parseInstanceHostName } from '../instance/names.ts';
 import { createLeaseLoop } from '../lease/lease-agent.ts';
@@ -23,7 +23,6 @@ import { createRecordStore } from '../record-store.ts';
 import { createSmartCheck } from '../storage/health/smart-check.ts';
 import { createPoolAgent, type PoolRecord } from '../storage/pool-agent.ts';
 import { createStaleLockCheck } from '../storage/shared/stale-locks.ts';
-import { Trash } from '../trash/trash.ts';
 import { createBgpLoop } from './bgp-loop.ts';
 import { createCephLoop, followCeph } from './ceph-loop.ts';
 import { createDirectoryLoop } from './directory-loop.ts';
@@ -59,6 +58,7 @@ export function createLoops(
     isLockStale: createStaleLockCheck(given),
     isInTrash: (volume, pool): boolean => trash.has(volume, pool),
     allowsRawDisks: () => hasFeature(informers.clusters.get(clusterName)?.status, 'rawDisks'),
+    reclaim: (...need): Promise<boolean> => ofTrash.space.reclaim(...need),
     drivers: host.storage,
     ids: host.ids,
     records: poolRecords,
@@ -71,19 +71,18 @@ export function createLoops(
     endUsers: (path, signal) =>
       endDiskUsers({ ...given, ...informers, driver: host.instances }, path, signal),
   });
-  const trash = new Trash({ ...given, ...informers, disks });
+  const ofTrash = createTrashLoops(given, informers, disks, {
+    member: () => memberQueue.add(memberName),
+    pool: (name) => poolQueue.add(name),
+  });
+  const { trash } = ofTrash;
   const deps = { ...given, trash };
-  const ofVolumes = createVolumeLoop(
-    deps,
-    informers,
-    disks,
-    (): InstanceRecords => ofInstances.records,
-    () =>
-      [...toldVolumes].flatMap(([pool, ids]) =>
-        isSharedDriver(informers.pools.get(pool)?.spec.driver ?? 'dir')
-          ? ids.filter(isVolumeId).map((id) => ({ pool, id }))
-          : [],
-      ),
+  const ofVolumes = createVolumeLoop(deps, informers, disks, () =>
+    [...toldVolumes].flatMap(([pool, ids]) =>
+      isSharedDriver(informers.pools.get(pool)?.spec.driver ?? 'dir')
+        ? ids.filter(isVolumeId).map((id) => ({ pool, id }))
+        : [],
+    ),
   );
   const ofInstances = createInstanceLoop(deps, informers, disks, ofVolumes.copies);
   const { queue: instanceQueue, strays } = ofInstances;
@@ -121,7 +120,7 @@ export function createLoops(
       }
     },
   });
-  const poolQueue = queueOf(deps, 'pools', 4, reconcilePool);
+  const poolQueue: WorkQueue = queueOf(deps, 'pools', 4, reconcilePool);
   const reconcileMember = createMemberAgent({
     ...deps,
     members: informers.members,
@@ -130,6 +129,7 @@ export function createLoops(
     limitInstances: () => host.instances.limitTogether(),
     strays,
     strayVolumes: ofVolumes.strays,
+    strayItems: ofTrash.strayItems,
     readFacts: async (signal) => ({
       ...(await (host.readFacts?.(signal) ?? readHostFacts(host.commands, signal))),
       virtualMachines: await host.findAccelerator?.(),
@@ -137,6 +137,7 @@ export function createLoops(
       hasWireGuard: ((await host.wireGuard?.isInstalled(signal)) ?? true) || undefined,
     }),
   });
+  const memberQueue: WorkQueue = queueOf(deps, 'members', 1, reconcileMember);
 
   const bgp = createBgpLoop(deps, informers, (name) => ofNetworks.queue.add(name));
   const listTunnelled = (): readonly string[] => informers.networks.list().filter(hasTunnels).map(keyOf);
@@ -166,7 +167,7 @@ export function createLoops(
       records: ofInstances.records,
       volumeRecords: ofVolumes.records,
     }),
-    ...createTrashLoops(deps, informers, disks, trash),
+    ...ofTrash.loops,
     volumes: { ...ofVolumes, keys: volumeKeys },
     pools: {
       queue: poolQueue,
@@ -191,6 +192,6 @@ export function createLoops(
     grants: createGrantLoop(deps, informers),
     stopOrders: createStopOrderLoop(deps, informers),
     update: createUpdateLoop(deps, informers),
-    members: { queue: queueOf(deps, 'members', 1, reconcileMember), keys: memberKeys },
+    members: { queue: memberQueue, keys: memberKeys },
   };
 }

@@ -1,48 +1,109 @@
+import { join } from 'node:path';
+import { isTrue } from '../../api/conditions.ts';
 import type { TrashItem } from '../../api/generated/trash-item.ts';
+import { listDiscards, straysOf } from '../../api/healing/strays.ts';
+import { readyCondition } from '../../api/report-condition.ts';
 import { keyOf } from '../../api/resource.ts';
-import { mergeKeys, ownKeys, periodicKeys, relatedKeys } from '../../runtime/key-stream.ts';
+import { nameDiskOf } from '../../api/storage/disk-names.ts';
+import { isStrayItem } from '../../api/storage/trash.ts';
+import { mergeKeys, ownKeys, periodicKeys, relatedKeys, KeyStream } from '../../runtime/key-stream.ts';
 import type { WorkQueue } from '../../runtime/work-queue.ts';
+import type { HostAgentDeps } from '../host-agent-deps.ts';
 import type { AgentInformers } from '../informers.ts';
 import type { InstanceDisks } from '../instance/disk/instance-disks.ts';
-import { makeSpace, reconcileItem } from '../trash/trash-agent.ts';
-import type { Trash } from '../trash/trash.ts';
-import { queueOf, type LoopDeps } from './loop.ts';
+import { createRecordStore } from '../record-store.ts';
+import { measureShortage } from '../storage/shortage.ts';
+import { StrayItems, type StrayRecord } from '../trash/stray-items.ts';
+import { reconcileItem } from '../trash/trash-agent.ts';
+import { TrashSpace } from '../trash/trash-space.ts';
+import { Trash } from '../trash/trash.ts';
+import { queueOf } from './loop.ts';
 
 const measureEveryMs = 10_000;
 
-/** One loop keeps, renames and erases the disks in the trash. The other drops items from pools that are low on space. */
+/** The other drivers need several slow commands for it, so their pools are measured that often only while they have items. */
+const cheapDrivers = ['btrfs', 'dir'];
+
+/** The loops that keep, measure, rename and erase the disks in the trash, and that drop them when a pool is short of space. */
 export function createTrashLoops(
-  deps: LoopDeps,
-  { pools, trash: items }: AgentInformers,
+  deps: HostAgentDeps,
+  informers: AgentInformers,
   disks: InstanceDisks,
-  trash: Trash,
+  wake: { readonly member: () => void; readonly pool: (name: string) => void },
 ) {
+  const { members, pools, trash: items } = informers;
   const agent = { ...deps, disks, items, wake: (item: TrashItem) => itemQueue.add(keyOf(item)) };
   const isOwn = ({ spec }: TrashItem): boolean =>
     (spec.member ?? pools.get(spec.pool)?.status?.keeper) === deps.memberName;
   const listOwn = (): readonly TrashItem[] => items.list().filter(isOwn);
+  const listItems = (pool: string): readonly TrashItem[] =>
+    listOwn().filter(({ spec }) => spec.pool === pool);
+  const records = createRecordStore<StrayRecord>(join(deps.host.places.records, 'strays'));
+  const onChange = (disk: string): void => {
+    strayQueue.add(disk);
+    wake.member();
+  };
+  const strayItems = new StrayItems({ ...deps, ...informers, disks, records, onChange });
+  const trash = new Trash({ ...deps, ...informers, disks, strayItems });
+  const space = new TrashSpace({ ...deps, disks, listItems });
+
   const itemQueue: WorkQueue = queueOf(deps, 'trash', 2, async (key, signal) => {
     const stored = items.get(key);
     if (stored === undefined) return undefined;
-    trash.noteSeen(stored.spec.disk);
+    if ((stored.spec.member ?? deps.memberName) === deps.memberName) trash.noteSeen(stored.spec.disk);
     return isOwn(stored) ? reconcileItem(agent, stored, signal) : undefined;
   });
-  const spaceQueue = queueOf(deps, 'trash space', 1, (pool, signal) =>
-    makeSpace(
-      agent,
-      pool,
-      listOwn().filter(({ spec }) => spec.pool === pool),
-      signal,
+  const sizeQueue = queueOf(deps, 'trash sizes', 1, async (key, signal) => {
+    const item = items.get(key);
+    const isIdle =
+      (item?.metadata.deletionTimestamp ?? item?.status?.nextDisk ?? item?.status?.reservedBy) === undefined;
+    if (item !== undefined && isIdle && isOwn(item) && isTrue(item.status, readyCondition))
+      await space.measure(item, signal);
+    return undefined;
+  });
+  const findPart = (pool: string) =>
+    pools.get(pool)?.status?.members?.find(({ name }) => name === deps.memberName);
+  const spaceQueue = queueOf(deps, 'trash space', 2, async (pool, signal) => {
+    const isShort = measureShortage(await disks.measure(pool, signal)) > 0;
+    // A deletion's promise relies on this report.
+    if (isShort !== (findPart(pool)?.shortOfSpace ?? false)) wake.pool(pool);
+    await space.relieve(pool, isShort, signal);
+    return undefined;
+  });
+  const strayQueue: WorkQueue = queueOf(deps, 'stray items', 1, (disk, signal) =>
+    strayItems.reconcile(disk, signal),
+  );
+
+  const listWatched = (): readonly string[] => [
+    ...listOwn().map(({ spec }) => spec.pool),
+    ...pools
+      .list()
+      .filter((one) => cheapDrivers.includes(one.spec.driver) && findPart(keyOf(one))?.state === 'Created')
+      .map(keyOf),
+  ];
+  const itemKeys = (): KeyStream =>
+    mergeKeys(
+      ownKeys(items),
+      relatedKeys(pools, ({ before, after }) =>
+        before?.status?.keeper === after?.status?.keeper ? [] : listOwn().map(keyOf),
+      ),
+    );
+  const strayKeys = mergeKeys(
+    relatedKeys(items, ({ before, after: item = before }) =>
+      item && isStrayItem(item) ? [item.spec.disk] : [],
+    ),
+    relatedKeys(members, ({ after }) =>
+      listDiscards(after).filter((id) => straysOf(after ?? {}).some((one) => one.id === id)),
+    ),
+    relatedKeys(informers.instances, ({ before, after }) =>
+      before === undefined && after ? [nameDiskOf(after)] : [],
     ),
   );
-  const onNewKeeper = relatedKeys(pools, ({ before, after }) =>
-    before?.status?.keeper === after?.status?.keeper ? [] : listOwn().map(keyOf),
-  );
-  return {
-    trash: { queue: itemQueue, keys: mergeKeys(ownKeys(items), onNewKeeper) },
-    trashSpace: {
-      queue: spaceQueue,
-      keys: periodicKeys(() => listOwn().map(({ spec }) => spec.pool), measureEveryMs, deps.clock),
-    },
+  const loops = {
+    trash: { queue: itemQueue, keys: itemKeys() },
+    trashSizes: { queue: sizeQueue, keys: itemKeys() },
+    trashSpace: { queue: spaceQueue, keys: periodicKeys(listWatched, measureEveryMs, deps.clock) },
+    strayItems: { queue: strayQueue, keys: strayKeys, records },
   };
+  return { loops, space, strayItems, trash };
 }

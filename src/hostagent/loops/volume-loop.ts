@@ -4,7 +4,6 @@ import { clusterName } from '../../api/names.ts';
 import { listDiscards } from '../../api/healing/strays.ts';
 import type { AgentInformers } from '../informers.ts';
 import type { InstanceDisks } from '../instance/disk/instance-disks.ts';
-import type { InstanceRecords } from '../instance/instance-records.ts';
 import { createRecordStore } from '../record-store.ts';
 import type { Orphan } from '../volume/settle-orphan.ts';
 import { StrayVolumes } from '../volume/stray-volumes.ts';
@@ -18,7 +17,6 @@ export function createVolumeLoop(
   deps: LoopDeps,
   informers: AgentInformers,
   disks: InstanceDisks,
-  getInstanceRecords: () => InstanceRecords,
   listOrphans: () => readonly Orphan[],
 ) {
   const { host, memberName } = deps;
@@ -35,7 +33,6 @@ export function createVolumeLoop(
       const path = await disks.find(pool, id, signal);
       return path !== undefined && (await listVolumeUsers(host.instances, path, signal)).length > 0;
     },
-    knowsInstance: async (hostName) => (await getInstanceRecords().listOf(hostName)).length > 0,
   });
   const reconcile = createVolumeAgent({
     ...shared,

@@ -1,12 +1,18 @@
 import type { Member, MemberStatusStray } from '../../api/generated/member.ts';
 import { findCondition, type ConditionText } from '../../api/conditions.ts';
-import { straysCondition, straysNotReported } from '../../api/healing/strays.ts';
+import { straysCondition, straysNotReported, type Stray } from '../../api/healing/strays.ts';
 import { formatKey, type ObjectName } from '../../api/resource.ts';
 
 export const maxStrays = 100;
 const namedMax = 5;
 // The size of the manifests is limited, because a Member is sent to every member whenever it changes.
 const manifestsBytesMax = 64 * 1024;
+
+/** `found` begins with the member's last report, whose entries from the trash may be outdated. */
+export function mergeStrays<T extends Stray>(found: readonly T[], inTrash: readonly T[] = []): T[] {
+  const others = found.filter((one) => one.inTrash !== true && !inTrash.some(({ id }) => id === one.id));
+  return [...others, ...inTrash.toSorted((a, b) => (a.id < b.id ? -1 : 1))];
+}
 
 /** Truncates the strays to what fits in a Member's status. The rest appear as the first ones are resolved. */
 export function listStrays(strays: readonly MemberStatusStray[]): MemberStatusStray[] {

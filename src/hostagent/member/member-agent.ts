@@ -12,10 +12,11 @@ import { hostCheckTypes } from '../../base/host-checks/host-check.ts';
 import { isIsolated } from '../../base/isolation.ts';
 import type { Informer, InformerChange } from '../../runtime/informer.ts';
 import { commitDraft, say, type AgentTools, type Reconcile } from '../agent-tools.ts';
+import { StrayItems } from '../trash/stray-items.ts';
 import type { StrayVolumes } from '../volume/stray-volumes.ts';
 import type { StrayList } from '../instance/strays/stray-list.ts';
 import { diskCondition, diskSayings, type DatabaseDisk } from './database-disk.ts';
-import { listStrays, maxStrays, describeStrays } from './describe-strays.ts';
+import { listStrays, maxStrays, describeStrays, mergeStrays } from './describe-strays.ts';
 import type { HostFacts } from './host-facts.ts';
 
 export interface MemberAgentDeps extends AgentTools {
@@ -29,6 +30,7 @@ export interface MemberAgentDeps extends AgentTools {
   readonly limitInstances: () => Promise<readonly string[]>;
   readonly strays: Pick<StrayList, 'isComplete' | 'list'>;
   readonly strayVolumes: Pick<StrayVolumes, 'list'>;
+  readonly strayItems?: Pick<StrayItems, 'list'>;
   readonly readFacts: (signal: AbortSignal) => Promise<HostFacts>;
   readonly readSettings?: ((signal: AbortSignal) => Promise<HostSettings>) | undefined;
 }
@@ -70,7 +72,7 @@ export function createMemberAgent(deps: MemberAgentDeps): Reconcile {
       ...(databaseDisk === undefined
         ? []
         : [describeNews(deps, stored, draft, diskCondition, diskSayings[databaseDisk.level()])]),
-      reportStrays(deps, stored, draft),
+      await reportStrays(deps, stored, draft),
     ];
     await commitDraft(deps, resource, stored, draft, signal);
     for (const report of told) report();
@@ -106,20 +108,23 @@ function reportHostChecks(draft: Member, settings: HostSettings, nowMs: number):
     say(draft, status, type, { status: isMet ? 'True' : 'False', reason, message }, nowMs);
 }
 
-function reportStrays(
+async function reportStrays(
   { strays, strayVolumes, ...deps }: MemberAgentDeps,
   stored: Member,
   draft: Member,
-): () => void {
-  const found = strays.list();
+): Promise<() => void> {
+  // Read before the trash, so that a stray that goes there meanwhile is in one of the two.
+  const outside = { instances: strays.list(), volumes: strayVolumes.list(), isComplete: strays.isComplete() };
+  const inTrash = await deps.strayItems?.list();
+  const found = mergeStrays(outside.instances, inTrash?.instances);
   const status = (draft.status ??= {});
   status.strays = found.length === 0 ? undefined : listStrays(found);
-  const volumes = strayVolumes.list();
+  const volumes = mergeStrays(outside.volumes, inTrash?.volumes);
   status.strayVolumes = volumes.length === 0 ? undefined : volumes.slice(0, maxStrays);
   const saying = describeStrays(
     [...found, ...volumes],
     stored,
-    strays.isComplete() && found.length <= maxStrays,
+    outside.isComplete && found.length <= maxStrays,
   );
   return saying === undefined ? () => undefined : describeNews(deps, stored, draft, straysCondition, saying);
 }

@@ -4,7 +4,7 @@ import { findHealing } from '../../api/healing/run-lease.ts';
 import { findPromoted } from '../../api/healing/standby.ts';
 import { describeError } from '../../base/describe-error.ts';
 import type { WorkResult } from '../../runtime/work-queue.ts';
-import { say, uidOf } from '../agent-tools.ts';
+import { say, uidOf, type AgentTools } from '../agent-tools.ts';
 import { HostError, isHostError } from '../exec/host-error.ts';
 import { isRebuildDue } from '../instance/disk/rebuild-disk.ts';
 import { findRestore } from '../instance/disk/restore-disk.ts';
@@ -43,7 +43,7 @@ export async function takeUpDisk(
     return await takeUp(deps, { stored, pool, hostName: hostNameOf(stored) }, signal);
   } catch (error) {
     if (isHostError(error) && !signal.aborted)
-      await reportFailure(deps, stored, describeError(error), signal);
+      await reportDiskFailure(deps, stored, describeError(error), signal);
     throw error;
   }
 }
@@ -129,8 +129,8 @@ async function dropEarlierStay(
   return waitMs === undefined ? soon : { recheckMs: waitMs };
 }
 
-async function reportFailure(
-  deps: TakeUpDeps,
+export async function reportDiskFailure(
+  deps: CommitReportDeps & Pick<AgentTools, 'clock'>,
   stored: Instance,
   message: string,
   signal: AbortSignal,

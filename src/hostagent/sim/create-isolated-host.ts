@@ -64,6 +64,7 @@ function confine(driver: SimStorageDriver, directory: string): StorageDriver {
     defaultSource: (...args) => driver.defaultSource(...args),
     observe: (pool, ...args) => driver.observe(relocate(pool), ...args),
     measure: (pool, ...args) => driver.measure(relocate(pool), ...args),
+    measureVolume: (pool, ...args) => driver.measureVolume(relocate(pool), ...args),
     apply: (pool, ...args) => driver.apply(relocate(pool), ...args),
     pack: (pool, ...args) => driver.pack(relocate(pool), ...args),
     send: (pool, ...args) => driver.send(relocate(pool), ...args),

@@ -32,6 +32,7 @@ import type { HeldVolumeDeps } from '../volume/is-volume-held.ts';
 import type { VolumeRecord } from '../volume/volume-record.ts';
 import { refuseStateful } from './copy-with-memory.ts';
 import { findForeignOrigin, type ForeignDeps } from './find-foreign-origin.ts';
+import { findOwner } from './freeze-writers.ts';
 import { locateSnapshot } from './locate-snapshot.ts';
 import type { SnapshotGroups } from './snapshot-groups.ts';
 import { describeTaking, findPool, isHeld, isLeaving, nameDisk } from './source-disk.ts';
@@ -121,6 +122,7 @@ async function keep(
   }
   if (await isLeaving(deps, stored, place)) return { recheckMs: progressRecheckMs };
   if (stored.status?.takenAt !== undefined || stored.spec.renamedFrom !== undefined) {
+    if (findOwner(deps, stored)?.status?.swap !== undefined) return { recheckMs: trashRecheckMs };
     // A lost snapshot is not taken again, because the new snapshot would silently hold the disk's current content.
     const message = `it was taken, but is missing from pool ${pool}; it is lost unless its disk comes back`;
     await report(deps, stored, { status: 'False', reason: 'Gone', message, isStalled: true }, signal);

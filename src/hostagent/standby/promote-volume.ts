@@ -5,11 +5,12 @@ import type { InstanceDisks } from '../instance/disk/instance-disks.ts';
 import { instanceHostName } from '../instance/names.ts';
 import type { RecordStore } from '../record-store.ts';
 import { isVolumeStillOwn } from '../volume/take-up-volume.ts';
+import { type TrashVolumeDeps, isLeftBehind, trashStrayVolume } from '../volume/trash-stray-volume.ts';
 import { volumeIdOf } from '../volume/volume-id.ts';
 import type { VolumeRecord } from '../volume/volume-record.ts';
 import { promoteCopy } from './promote-copy.ts';
 
-interface PromoteDeps extends Pick<AgentTools, 'clusterApi'> {
+interface PromoteDeps extends Pick<AgentTools, 'clusterApi'>, TrashVolumeDeps {
   readonly disks: Pick<InstanceDisks, 'changeSnapshot' | 'find' | 'isBusy' | 'remove'>;
   readonly records: RecordStore<VolumeRecord>;
 }
@@ -36,7 +37,10 @@ export async function promoteVolume(
     return undefined;
   if (!(await isVolumeStillOwn(deps, stored, signal))) return underWay;
   if (record !== undefined) {
-    // Removes the leftovers of a move: a partial copy whose source failed, or a copy that stayed behind.
+    // A copy that stayed behind may be the stray of an earlier healing. That of an unfinished move is just removed.
+    const mayBeStray = record.isMade && isLeftBehind(record, stored) && deps.trash.takesStrays();
+    if (mayBeStray && !(await trashStrayVolume(deps, { id: volume, record, volume: stored }, signal)))
+      return underWay;
     if ((await disks.remove(volume, record.pool, signal)) === 'Done') await records.remove(volume);
     return underWay;
   }

@@ -20,7 +20,10 @@ export interface StorageDriver {
   /** Measures the pool's underlying storage. */
   measure(pool: PoolRef, signal: AbortSignal): Promise<PoolUsage>;
 
-  /** Applies one step, and reports the progress of a long one. Idempotent. */
+  /** Returns the bytes that an unused volume and its snapshots occupy. It may have to list every file. */
+  measureVolume(pool: PoolRef, volume: string, signal: AbortSignal): Promise<number>;
+
+  /** Applies one step, and reports the progress of a long one. Idempotent. Once it returns, its result survives a power cut. */
   apply(pool: PoolRef, step: StorageStep, signal: AbortSignal, report?: ReportProgress): Promise<void>;
 
   /** Serves one call of another member's `receive`, which may use another driver. */
@@ -121,8 +124,13 @@ export type StorageStep =
       readonly from: Extract<VolumeOrigin, { kind: 'image' }>;
       readonly keepAs?: KeepAs;
     }
-  /** Also renames the snapshots. The volume must not be in use. */
-  | { readonly action: 'renameVolume'; readonly volume: string; readonly to: string }
+  /** The volume must not be in use. Its snapshots are renamed too, unless it leaves them to the next volume of its name. */
+  | {
+      readonly action: 'renameVolume';
+      readonly volume: string;
+      readonly to: string;
+      readonly leavesSnapshots?: boolean;
+    }
   /** Limits the size, including the initial content. No size removes the limit. `Busy` if it cannot shrink while in use. */
   | { readonly action: 'limitVolume'; readonly name: string; readonly sizeBytes?: number }
   /** Creates or grows a block volume's disk, even while it is in use. */
@@ -141,6 +149,8 @@ export type StorageStep =
   | ({ readonly action: 'restoreSnapshot'; readonly keepAs?: KeepAs } & SnapshotRef)
   /** Deletes the unpacked image that is cached for cloning volumes. */
   | { readonly action: 'deleteImage'; readonly digest: string }
+  /** Returns once `measure` shows the space that earlier deletions have freed. Most backends free it in the background. */
+  | { readonly action: 'releaseSpace' }
   /** Removes the leftovers of interrupted steps. */
   | { readonly action: 'removeLeftovers' };
 

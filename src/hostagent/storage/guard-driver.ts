@@ -60,6 +60,7 @@ export function guardStorageDriver(driver: StorageDriver, clock: Clock): Storage
     defaultSource: (directory, pool) => driver.defaultSource(directory, pool),
     observe: (pool, ...rest) => look(pool, () => driver.observe(pool, ...rest)),
     measure: (pool, signal) => look(pool, () => driver.measure(pool, signal)),
+    measureVolume: (...args) => driver.measureVolume(...args),
     async apply(pool, step, signal, report) {
       using work = begin(pool, signal);
       await driver.apply(pool, step, work.signal, report);

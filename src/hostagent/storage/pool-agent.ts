@@ -20,6 +20,7 @@ import { evaluateDuty, waitsForGuests } from './shared/pool-duty.ts';
 import { requireUniqueHostname } from './shared/require-unique-hostname.ts';
 import type { HostPaths } from '../host-paths.ts';
 import { guardSource, mayTouch } from './guard-source.ts';
+import { measureShortage } from './shortage.ts';
 
 /** This host's record of a pool. Its source does not change with the object. */
 export interface PoolRecord extends Omit<PoolRef, 'name'> {
@@ -287,11 +288,18 @@ function describeMoved(source: string, wanted: string | undefined): Pick<Storage
 }
 
 /** Usage changes constantly, so only a change of at least 1% of the capacity is worth a write. */
-function roundUsage(usage: PoolUsage, told: StoragePoolStatusMember | undefined): PoolUsage {
+function roundUsage(
+  usage: PoolUsage,
+  told: StoragePoolStatusMember | undefined,
+): Pick<StoragePoolStatusMember, 'shortOfSpace' | 'totalBytes' | 'usedBytes'> {
   const { totalBytes, usedBytes } = usage;
   const before = told?.usedBytes;
   const isClose = before !== undefined && Math.abs(before - usedBytes) < totalBytes / 100;
-  return { totalBytes, usedBytes: isClose ? before : usedBytes };
+  return {
+    totalBytes,
+    usedBytes: isClose ? before : usedBytes,
+    ...(measureShortage(usage) > 0 && { shortOfSpace: true }),
+  };
 }
 
 function settingsOf(stored: StoragePool, { ceph: { configFile }, memberName }: PoolAgentDeps): PoolSettings {

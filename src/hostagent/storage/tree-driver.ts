@@ -1,5 +1,6 @@
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
+import { stallTimeoutMs } from '../exec/command.ts';
 import { HostError, isHostError } from '../exec/host-error.ts';
 import { withRevert } from '../exec/revert.ts';
 import { readCommand } from '../exec/stream-command.ts';
@@ -7,7 +8,8 @@ import type { ReportProgress } from '../jobs.ts';
 import { receiveForeign } from '../transfer/foreign-snapshot.ts';
 import { counted } from '../transfer/receive-tree.ts';
 import { auditTree } from './content/audit-tree.ts';
-import { copyMs } from './content/copy-files.ts';
+import { flushStep } from './content/flush-step.ts';
+import { measureTree } from './content/measure-tree.ts';
 import { replaceTree } from './content/replace-tree.ts';
 import { collectSubvolumes, describeListingSubvolumes, encodeSubvolumes } from './content/subvolumes.ts';
 import { diskProgram } from './disk-program.ts';
@@ -56,12 +58,16 @@ import { growDisk } from './content/grow-disk.ts';
 /** A pool in a directory. Each volume is a subdirectory with the root file system, owned by the container's own IDs. */
 export function createTreeDriver(
   driverDeps: TreeDriverDeps,
-): Pick<Required<StorageDriver>, 'apply' | 'measure' | 'observe' | 'pack'> {
+): Pick<Required<StorageDriver>, 'apply' | 'measure' | 'measureVolume' | 'observe' | 'pack'> {
   const deps: TreeDriver = { ...driverDeps, beingMade: new Set(), unpacking: new Map(), passable: new Set() };
   return {
     observe: (pool, signal) => observe(deps, pool, signal),
     measure: (pool, signal) => measure(deps, pool, signal),
-    apply: (pool, step, signal, report = () => undefined) => applyStep(deps, pool, step, report, signal),
+    measureVolume: (pool, volume, signal) => measureTree(deps, pool, volume, signal),
+    async apply(pool, step, signal, report = () => undefined) {
+      await applyStep(deps, pool, step, report, signal);
+      await flushStep(deps.files, pool, step, signal);
+    },
     async pack(pool, snapshot, signal, packing) {
       const { entries } = await lookInto(deps.files, pool, signal);
       const directory = findEntry(pool, entries, nameSnapshot(snapshot));
@@ -93,6 +99,7 @@ async function applyStep(
     case 'closePool':
     case 'detachVolume':
     case 'openPool':
+    case 'releaseSpace':
       return;
     case 'deletePool':
       await removeLeftovers(deps, pool, signal);
@@ -278,12 +285,15 @@ async function restoreSnapshot(
   const snapshot = findEntry(pool, entries, nameSnapshot(step));
   const volume = join(volumesOf(pool), step.volume);
   await withDraft(deps, pool, { name: step.volume, entries }, signal, async (draft) => {
+    const taken = await readIds(deps, snapshot, signal);
+    // After a swap with the trash, the snapshot has the IDs of the former disk, which another container may get.
+    const present = entries.includes(step.volume) ? await readIds(deps, volume, signal) : taken;
+    const own = present.base !== taken.base && present.count >= taken.count ? present : taken;
     // The copy may share files with the tree that it replaces, unless that is kept.
-    const replaced = step.keepAs === undefined ? volume : undefined;
-    await trees.copy(snapshot, draft, await readIds(deps, snapshot, signal), signal, replaced);
+    const replaced = step.keepAs === undefined && present.base === taken.base ? volume : undefined;
+    await trees.copy(snapshot, draft, own, signal, replaced);
+    if (own !== taken) await giveTo(files, own, draft, signal);
     await replaceTree(deps, pool, { draft, volume: step.volume, keepAs: step.keepAs, entries }, signal);
-    // Synced, because once the restore is reported, another cluster may delete the original.
-    await files.run('sync', ['--', volumesOf(pool)], signal, copyMs);
   });
 }
 
@@ -310,7 +320,7 @@ async function rebuildVolume(
 async function renameVolume(
   deps: TreeDriver,
   pool: PoolRef,
-  { volume, to }: Extract<StorageStep, { action: 'renameVolume' }>,
+  { volume, to, leavesSnapshots = false }: Extract<StorageStep, { action: 'renameVolume' }>,
   signal: AbortSignal,
 ): Promise<void> {
   const { files, ids } = deps;
@@ -320,14 +330,15 @@ async function renameVolume(
     throw new HostError('InUse', `renaming ${volume}: pool ${pool.name} already has ${to}`);
   if (!isNamed) findEntry(pool, entries, volume);
   // Snapshots without their volume are left from an interrupted rename, which this one undoes.
-  const snapshots = entries.filter((name) => parseSnapshot(name)?.volume === volume);
+  const snapshots = entries.filter((name) => !leavesSnapshots && parseSnapshot(name)?.volume === volume);
   requireRenameFits(snapshots, volume, to);
   await ids.share(volume, to);
   for (const entry of isNamed ? snapshots : [...snapshots, volume]) {
     const paths = [entry, to + entry.slice(volume.length)].map((name) => join(volumesOf(pool), name));
     await files.run('mv', ['-T', '--', ...paths], signal);
   }
-  await files.run('sync', ['--', volumesOf(pool)], signal);
+  // The former name must not come back after its IDs are released.
+  await files.run('sync', ['--', volumesOf(pool)], signal, stallTimeoutMs);
   await ids.release(volume);
 }
 

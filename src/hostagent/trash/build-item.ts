@@ -8,14 +8,15 @@ import type { TrashItem, TrashItemSpec } from '../../api/generated/trash-item.ts
 import { referToTarget } from '../../api/operation.ts';
 import { shortNameOf, standbyLabel } from '../../api/storage/snapshot-names.ts';
 import { limitSettings } from '../../api/storage/snapshot-settings.ts';
-import { trashFinalizer } from '../../api/storage/trash.ts';
+import { trashFinalizer, neverExpires } from '../../api/storage/trash.ts';
+import { sha256Hex } from '../../base/sha256-hex.ts';
 import { uidOf } from '../agent-tools.ts';
 
 export type DiskOwner = Instance | StorageVolume;
 
 export interface Erasure extends Pick<
   TrashItemSpec,
-  'disk' | 'erasedBy' | 'member' | 'pool' | 'reason' | 'sizeBytes'
+  'disk' | 'erasedBy' | 'group' | 'member' | 'pool' | 'reason' | 'sizeBytes'
 > {
   readonly snapshots: readonly Snapshot[];
   readonly nowMs: number;
@@ -32,6 +33,8 @@ export function buildItem(
 ): TrashItem {
   const { name, namespace = 'default' } = owner.metadata;
   const { apiVersion, kind } = trashItems;
+  // Several members can have a disk of one name, of which all but one are strays.
+  const id = erasure.reason === 'Stray' ? sha256Hex(`${erasure.disk} ${erasure.member ?? ''}`) : erasure.disk;
   // The timestamp has milliseconds, because it decides which of two items is the newest.
   const erasedAt = new Date(nowMs).toISOString();
   return {
@@ -39,7 +42,7 @@ export function buildItem(
     kind,
     metadata: {
       namespace,
-      name: `${name.slice(0, 100).replace(/[.-]+$/, '')}-${erasure.disk.slice(-8)}`,
+      name: `${name.slice(0, 100).replace(/[.-]+$/, '')}-${id.slice(-8)}`,
       finalizers: [trashFinalizer],
     },
     spec: {
@@ -47,7 +50,9 @@ export function buildItem(
       of: { ...referToTarget(owner), namespace },
       erasedBy: erasure.erasedBy?.slice(0, 1_024),
       erasedAt,
-      expiresAt: formatTimestamp(nowMs + retentionHours * 3_600_000),
+      inUseSince: owner.status?.diskSince ?? owner.metadata.creationTimestamp,
+      expiresAt:
+        erasure.reason === 'Stray' ? neverExpires : formatTimestamp(nowMs + retentionHours * 3_600_000),
       manifest: JSON.stringify(describeOwner(owner)),
       snapshots: limitSettings(
         snapshots.flatMap((one) => describeSnapshot(one, erasedAt)).slice(0, maxSnapshots),
@@ -61,7 +66,7 @@ export function buildItem(
 function describeOwner({ apiVersion, kind, metadata, spec, status = {} }: DiskOwner): object {
   const { name, namespace, uid, labels, annotations, creationTimestamp } = metadata;
   const kept = Object.entries(status).filter(([field]) =>
-    ['imageDigest', 'member', 'path', 'scope'].includes(field),
+    ['epoch', 'imageDigest', 'member', 'path', 'scope', 'type'].includes(field),
   );
   return {
     apiVersion,

@@ -1,9 +1,10 @@
 import { namespaces } from '../../api/builtin.ts';
+import { isRestoreFinished } from '../../api/cluster/backup.ts';
 import type { ConditionText } from '../../api/conditions.ts';
-import { trashItems as resource } from '../../api/generated/resources.ts';
+import { trashItems as resource, backupRestores } from '../../api/generated/resources.ts';
 import type { TrashItem } from '../../api/generated/trash-item.ts';
 import { readyCondition } from '../../api/report-condition.ts';
-import { erasingReason, readTrashDisk, trashFinalizer } from '../../api/storage/trash.ts';
+import { erasingReason, readTrashDisk, trashFinalizer, isStrayItem } from '../../api/storage/trash.ts';
 import { dropTrashItem } from '../../runtime/drop-trash-item.ts';
 import type { Informer } from '../../runtime/informer.ts';
 import type { WorkResult } from '../../runtime/work-queue.ts';
@@ -11,13 +12,12 @@ import { commitDraft, commitStatus, say, type AgentTools } from '../agent-tools.
 import type { InstanceDisks } from '../instance/disk/instance-disks.ts';
 import { isForsaken } from '../storage/shared/find-orphans.ts';
 import { findOwner } from '../storage/shared/stale-locks.ts';
-import { chooseDrops } from './choose-drop.ts';
-import { contentSnapshot } from './open-content.ts';
+import { renameFromTrash } from './open-content.ts';
 
 export interface TrashAgentDeps extends AgentTools {
   readonly disks: Pick<
     InstanceDisks,
-    'changeSnapshot' | 'has' | 'isBusy' | 'isPoolMade' | 'listSnapshots' | 'measure' | 'remove'
+    'changeSnapshot' | 'has' | 'isBusy' | 'isPoolMade' | 'listSnapshots' | 'releaseSpace' | 'remove'
   >;
   readonly items: Pick<Informer<TrashItem>, 'list'>;
   readonly wake: (item: TrashItem) => void;
@@ -25,9 +25,6 @@ export interface TrashAgentDeps extends AgentTools {
 
 const soon: WorkResult = { recheckMs: 500 };
 const later: WorkResult = { recheckMs: 5_000 };
-const dropPause: WorkResult = { recheckMs: 2_000 };
-/** How long the next drop waits for the erasure of the previous item. */
-const erasureMs = 60_000;
 const resyncMs = 10 * 60_000;
 
 /** Reconciles a TrashItem whose disk is on this member, or in a shared pool that this member manages. */
@@ -40,12 +37,15 @@ export async function reconcileItem(
   const { metadata, spec, status } = stored;
   if (!(await disks.isPoolMade(spec.pool))) return later;
   if (status?.nextDisk !== undefined) return renameDisk(deps, stored, status.nextDisk, signal);
+  if (status?.reservedBy !== undefined) return awaitRestore(deps, stored, status.reservedBy, signal);
   if (metadata.deletionTimestamp !== undefined) return erase(deps, stored, signal);
+  if (status?.spaceNeeded === true)
+    return dropTrashItem(deps, stored, `pool ${spec.pool} needs the space for a restore`, signal);
   const leftMs = Date.parse(spec.expiresAt) - clock.now();
   if (leftMs <= 0) return dropTrashItem(deps, stored, undefined, signal);
   if (!(await disks.has(spec.pool, readTrashDisk(stored), signal)))
     return dropTrashItem(deps, stored, `its disk is missing from pool ${spec.pool}`, signal);
-  const message = `can be restored until ${spec.expiresAt}`;
+  const message = `can be restored until ${isStrayItem(stored) ? 'it is purged' : spec.expiresAt}`;
   await reportReady(deps, stored, { status: 'True', reason: 'Kept', message }, signal);
   return { recheckMs: Math.min(leftMs, resyncMs) };
 }
@@ -62,23 +62,17 @@ async function reportReady(
   await commitDraft(deps, resource, stored, draft, signal);
 }
 
-/** Drops an item if the pool is low on space. The next drop waits until the pool has had time to free the space. */
-export async function makeSpace(
+/** Leaves the item alone while its restore runs. */
+async function awaitRestore(
   deps: TrashAgentDeps,
-  pool: string,
-  items: readonly TrashItem[],
+  stored: TrashItem,
+  name: string,
   signal: AbortSignal,
 ): Promise<WorkResult | undefined> {
-  const isBeingErased = ({ metadata }: TrashItem): boolean =>
-    deps.clock.now() - Date.parse(metadata.deletionTimestamp ?? '') < erasureMs;
-  const kept = items.filter(
-    ({ metadata, status }) => (metadata.deletionTimestamp ?? status?.nextDisk) === undefined,
-  );
-  if (kept.length === 0) return undefined;
-  if (items.some(isBeingErased)) return dropPause;
-  const { items: chosen, cause } = chooseDrops(kept, await deps.disks.measure(pool, signal));
-  for (const item of chosen) await dropTrashItem(deps, item, `pool ${pool} ${cause}`, signal);
-  return chosen.length === 0 ? undefined : dropPause;
+  const restore = await deps.clusterApi.get(backupRestores, { name }, signal);
+  if (restore !== undefined && !isRestoreFinished(restore)) return later;
+  await commitStatus(deps, resource, stored, { reservedBy: undefined }, signal);
+  return undefined;
 }
 
 /** Gives the disk the name that the restored object looks for. */
@@ -100,11 +94,7 @@ async function renameDisk(
       else disks.changeSnapshot(pool, { action: 'renameVolume', volume: to, to: volume }, request);
       return soon;
     }
-    const isPacked = (await disks.listSnapshots(pool, volume, signal)).includes(contentSnapshot);
-    const step = isPacked
-      ? ({ action: 'deleteSnapshot', volume, snapshot: contentSnapshot } as const)
-      : ({ action: 'renameVolume', volume, to } as const);
-    disks.changeSnapshot(pool, step, request);
+    await renameFromTrash(disks, { pool, volume, to }, request.wake, signal);
     return soon;
   }
   // A move that the deletion interrupted may have left transfer data under the former name.
@@ -145,6 +135,7 @@ async function erase(
   // Keep the disk if another TrashItem names it, as when an interrupted restore's object was deleted again.
   const isNamedAgain = deps.items
     .list()
+    .filter(({ spec }) => spec.member === stored.spec.member && spec.pool === stored.spec.pool)
     .some((one) => one.metadata.deletionTimestamp === undefined && readTrashDisk(one) === volume);
   if ((owner === undefined || isDeleted) && !isNamedAgain) {
     const scope = {
@@ -164,6 +155,7 @@ async function erase(
       return soon;
     }
   }
+  if (stored.status?.spaceNeeded === true) await disks.releaseSpace(stored.spec.pool, signal);
   const metadata = { ...stored.metadata, finalizers: finalizers.filter((name) => name !== trashFinalizer) };
   await commitDraft(deps, resource, stored, { ...stored, metadata }, signal);
   return undefined;

@@ -1,24 +1,37 @@
-import { ignoreReasons, isApiError } from '../../api/api-error.ts';
 import { namespaces } from '../../api/builtin.ts';
+import { restoredByAnnotation } from '../../api/cluster/backup.ts';
 import { isDrillNamespace } from '../../api/cluster/drill.ts';
+import { hasFeature } from '../../api/cluster/features.ts';
 import type { Cluster } from '../../api/generated/cluster.ts';
-import { operations, snapshots, trashItems } from '../../api/generated/resources.ts';
+import { operations, snapshots } from '../../api/generated/resources.ts';
 import type { Snapshot } from '../../api/generated/snapshot.ts';
 import type { TrashItem } from '../../api/generated/trash-item.ts';
 import { instanceSetLabel } from '../../api/instance/set-marks.ts';
-import { clusterName, systemNamespace } from '../../api/names.ts';
+import { clusterName } from '../../api/names.ts';
 import { findSource, snapshotSources } from '../../api/storage/snapshot-source.ts';
-import { deletedByAnnotation, nameOrphanedItem, readRetentionHours } from '../../api/storage/trash.ts';
+import {
+  deletedByAnnotation,
+  readRetentionHours,
+  defaultRetentionHours,
+  isStrayItem,
+} from '../../api/storage/trash.ts';
 import type { Informer } from '../../runtime/informer.ts';
 import { uidOf, type AgentTools } from '../agent-tools.ts';
 import type { InstanceDisks } from '../instance/disk/instance-disks.ts';
 import { ownerOfVolume, volumeName } from '../instance/names.ts';
+import { locateSnapshot } from '../snapshot/locate-snapshot.ts';
 import { buildItem, isTemporary, type DiskOwner, type Erasure } from './build-item.ts';
+import { createItem } from './create-item.ts';
+import { StrayItems } from './stray-items.ts';
 
 export interface TrashDeps extends Pick<AgentTools, 'clock' | 'clusterApi' | 'events' | 'memberName'> {
   readonly clusters: Pick<Informer<Cluster>, 'get'>;
   readonly trash: Pick<Informer<TrashItem>, 'list'>;
-  readonly disks: Pick<InstanceDisks, 'detach' | 'has' | 'isShared'>;
+  readonly disks: Pick<
+    InstanceDisks,
+    'changeSnapshot' | 'detach' | 'has' | 'isBusy' | 'isShared' | 'listSnapshots'
+  >;
+  readonly strayItems: Pick<StrayItems, 'add'>;
 }
 
 interface Place {
@@ -32,6 +45,13 @@ export interface Keeping {
   readonly keepAs: string | undefined;
   /** Creates the TrashItem. Call it after the storage step, and before that step is recorded as done. */
   readonly record: () => Promise<void>;
+}
+
+/** A disk that goes to the trash although its object was not deleted on this member. */
+export interface Displacement extends Pick<Erasure, 'erasedBy' | 'group' | 'reason'> {
+  /** Set if the object needs the disk's name again. It tells this disk from its others, and is the same in each attempt. */
+  readonly renameBy: string | undefined;
+  readonly leavesSnapshots?: boolean;
 }
 
 /** How long the cache may lack an item that this member has created. */
@@ -75,18 +95,50 @@ export class Trash {
     );
   }
 
+  takesStrays(): boolean {
+    return hasFeature(this.#deps.clusters.get(clusterName)?.status, 'trashSwaps');
+  }
+
+  /** Moves an unused disk to the trash, even if that is off. Returns false while it is being renamed. */
+  async keepDisplaced(
+    owner: DiskOwner,
+    place: Place,
+    { renameBy, leavesSnapshots = false, ...cause }: Displacement,
+    signal: AbortSignal,
+  ): Promise<boolean> {
+    const { disks } = this.#deps;
+    const { pool, volume } = place;
+    const to =
+      renameBy === undefined ? volume : volumeName(ownerOfVolume(volume), `${uidOf(owner)} ${renameBy}`);
+    if (disks.isBusy(volume)) return false;
+    if (to !== volume && (await disks.has(pool, volume, signal))) {
+      this.#expect(to);
+      const request = { doing: 'moving its disk to the trash', wake: () => undefined };
+      disks.changeSnapshot(pool, { action: 'renameVolume', volume, to, leavesSnapshots }, request);
+      return false;
+    }
+    if (!(await disks.has(pool, to, signal))) return true;
+    await disks.detach(pool, to, signal);
+    const present = await disks.listSnapshots(pool, to, signal);
+    const own = (await this.#listSnapshots(owner, signal)).filter((one) =>
+      present.includes(locateSnapshot(one)?.snapshot ?? ''),
+    );
+    await this.#create(owner, { ...place, volume: to }, { ...cause, snapshots: own }, signal);
+    return true;
+  }
+
   /** Moves a deleted object's disk, which must be unused, to the trash with its snapshots. Does nothing if the pool lacks it. */
   async keepDeleted(owner: DiskOwner, place: Place, signal: AbortSignal): Promise<void> {
     const { clusterApi, disks } = this.#deps;
-    const { namespace = 'default', name, labels = {}, ownerReferences } = owner.metadata;
+    const { namespace = 'default', labels = {}, ownerReferences } = owner.metadata;
     // A pool that cannot be reached must not block the deletion. The item is dropped if its disk turns out to be missing.
     const isThere = await disks.has(place.pool, place.volume, signal).catch(() => undefined);
     if (isThere === false) return;
     if (isThere === true || (await disks.isShared(place.pool)))
       await disks.detach(place.pool, place.volume, signal);
-    const [home, { items }] = await Promise.all([
+    const [home, own] = await Promise.all([
       clusterApi.get(namespaces, { name: namespace }, signal),
-      clusterApi.list(snapshots, { namespace, fieldSelector: `spec.of.name=${name}` }, signal),
+      this.#listSnapshots(owner, signal),
     ]);
     const { deletionTimestamp, annotations = {} } = home?.metadata ?? {};
     const isReplica = instanceSetLabel in labels && ownerReferences !== undefined;
@@ -97,7 +149,6 @@ export class Trash {
             erasedBy: owner.status?.deletion?.by,
           } as const)
         : ({ reason: 'NamespaceDeleted', erasedBy: annotations[deletedByAnnotation] } as const);
-    const own = items.filter((one) => findSource(one)?.uid === uidOf(owner));
     await this.#create(owner, place, { ...cause, snapshots: own }, signal);
   }
 
@@ -124,7 +175,8 @@ export class Trash {
       const name = status?.operation?.name;
       const operation =
         name === undefined ? undefined : await clusterApi.get(operations, { ...metadata, name }, signal);
-      const cause = { reason, erasedBy: operation?.status?.requester?.name, snapshots: [] };
+      const group = operation?.metadata.annotations?.[restoredByAnnotation]?.slice(0, 64);
+      const cause = { reason, group, erasedBy: operation?.status?.requester?.name, snapshots: [] };
       await this.#create(owner, { ...place, volume }, cause, signal);
     };
     return { keepAs: volume, record };
@@ -154,28 +206,31 @@ export class Trash {
     );
   }
 
+  async #listSnapshots(owner: DiskOwner, signal: AbortSignal): Promise<readonly Snapshot[]> {
+    const { namespace = 'default', name } = owner.metadata;
+    const { items } = await this.#deps.clusterApi.list(
+      snapshots,
+      { namespace, fieldSelector: `spec.of.name=${name}` },
+      signal,
+    );
+    return items.filter((one) => findSource(one)?.uid === uidOf(owner));
+  }
+
   async #create(
     owner: DiskOwner,
     { pool, volume: disk, sizeBytes }: Place,
-    cause: Pick<Erasure, 'erasedBy' | 'reason' | 'snapshots'>,
+    cause: Pick<Erasure, 'erasedBy' | 'group' | 'reason' | 'snapshots'>,
     signal: AbortSignal,
   ): Promise<void> {
     const { clock, clusterApi, disks, events, memberName } = this.#deps;
     const member = (await disks.isShared(pool)) ? undefined : memberName;
-    const times = { nowMs: clock.now(), retentionHours: this.#readHours() };
+    const times = { nowMs: clock.now(), retentionHours: this.#readHours() || defaultRetentionHours };
     const item = buildItem(owner, { ...cause, ...times, pool, disk, member, sizeBytes });
-    const create = (one: TrashItem) =>
-      clusterApi.create(trashItems, one, signal).catch(ignoreReasons('AlreadyExists'));
     this.#expect(disk);
-    await create(item).catch((error: unknown) => {
-      const isTerminating =
-        isApiError(error) &&
-        error.status.details?.causes?.some(({ reason }) => reason === 'NamespaceTerminating');
-      if (isTerminating !== true) throw error;
-      const name = nameOrphanedItem(item.spec.of.namespace, item.metadata.name);
-      return create({ ...item, metadata: { ...item.metadata, namespace: systemNamespace, name } });
-    });
-    events.record(owner, 'Normal', 'MovedToTrash', `its disk is in the trash until ${item.spec.expiresAt}`);
+    await createItem(clusterApi, item, signal);
+    if (isStrayItem(item)) await this.#deps.strayItems.add(item, owner);
+    const until = isStrayItem(item) ? `as the stray ${item.metadata.name}` : `until ${item.spec.expiresAt}`;
+    events.record(owner, 'Normal', 'MovedToTrash', `its disk is in the trash ${until}`);
   }
 
   #expect(volume: string): void {

@@ -81,6 +81,7 @@ export async function restoreVolume(
     { action: 'restoreSnapshot', ...place, keepAs: keeping.keepAs },
     {
       doing,
+      sizeBytes: record.sizeBytes,
       wake,
       async around(work, until) {
         using closure = deps.disks.gate.close(path, doing);

@@ -16,10 +16,12 @@ import type { DiskOrigin, InstanceDisks } from '../instance/disk/instance-disks.
 import { findRestore } from '../instance/disk/restore-disk.ts';
 import { findSnapshotOrigin, type SnapshotOriginDeps } from '../snapshot/find-snapshot-origin.ts';
 import { promoteVolume } from '../standby/promote-volume.ts';
+import { swapRecheckMs } from '../trash/swap-disk.ts';
 import type { Trash } from '../trash/trash.ts';
 import { isMereCopy } from './evaluate-volume-copy.ts';
 import { lastRestoreOf, restoreVolume, type RestoreVolumeDeps } from './restore-volume.ts';
 import { describeMisplaced } from './describe-misplaced.ts';
+import { swapVolume } from './swap-volume.ts';
 import { takeUpVolume } from './take-up-volume.ts';
 import type { VolumeCopies } from './volume-copies.ts';
 import { volumeIdOf } from './volume-id.ts';
@@ -30,7 +32,7 @@ import { contentSizeOf, diskBytesOf, sizeVolume, volumeShapeOf } from './size-vo
 import { isHostError } from '../exec/host-error.ts';
 import { movesAlone } from '../../api/placement/move.ts';
 import { fetchVolume, releaseVolume, type MoveVolumeDeps } from './move-volume.ts';
-import { findErasing, reportReplacement } from '../../api/storage/disk-requests.ts';
+import { findErasing, reportReplacement, dateReplacement } from '../../api/storage/disk-requests.ts';
 
 export interface VolumeAgentDeps
   extends
@@ -51,6 +53,7 @@ export interface VolumeAgentDeps
     | 'gate'
     | 'giveUp'
     | 'grow'
+    | 'has'
     | 'isBusy'
     | 'isPoolMade'
     | 'isShared'
@@ -61,7 +64,7 @@ export interface VolumeAgentDeps
   >;
   /** Whether the namespace may have privileged containers, and so their files. */
   readonly allowsPrivileged: (namespace: string) => boolean;
-  readonly trash: Pick<Trash, 'keepDeleted' | 'keepReplaced' | 'takes'>;
+  readonly trash: Pick<Trash, 'keepDeleted' | 'keepDisplaced' | 'keepReplaced' | 'takes' | 'takesStrays'>;
   /** Requeues a volume. */
   readonly wake: (key: string) => void;
 }
@@ -100,6 +103,12 @@ async function lookAfter(
     const wait =
       (await takeUpVolume(deps, stored, signal)) ??
       (mayGo ? undefined : await promoteVolume(deps, stored, signal));
+    const { swap } = stored.status ?? {};
+    if (wait === undefined && swap?.phase === 'Requested') {
+      const ready = await swapVolume(deps, stored, swap, signal);
+      if (ready !== undefined) await report(deps, stored, ready, signal);
+      return { recheckMs: swapRecheckMs };
+    }
     if (wait === undefined) return await (mayGo ? remove : keep)(deps, stored, signal);
     await report(deps, stored, wait, signal);
     return { recheckMs: takeUpRecheckMs };
@@ -217,12 +226,18 @@ async function ensureRecord(
     pool,
     isMade: true,
     sizeBytes,
+    contentType: spec.contentType,
     // Until a restore Operation is reported as done, only this record shows that the restore has happened.
     restored: findErasing(stored) === undefined ? lastRestoreOf(stored, known) : known?.restored,
     epoch: status?.epoch,
   };
   const isNews = !isMade || before.sizeBytes !== sizeBytes;
-  if (isNews || before.arrivesWith !== undefined || before.epoch !== record.epoch)
+  if (
+    isNews ||
+    before.arrivesWith !== undefined ||
+    before.epoch !== record.epoch ||
+    before.contentType !== record.contentType
+  )
     await deps.records.put(id, record);
   if (isNews) recordSize(deps, stored, isMade ? 'Resized' : 'Created');
   return record;
@@ -324,6 +339,7 @@ async function report(
   Object.assign(status, made);
   const waiting = ready.isStalled === true ? 'Blocked' : 'Waiting';
   reportReplacement(stored, status, record, ready.reason === 'Restoring' ? 'Started' : waiting);
+  dateReplacement(stored, status, clock.now());
   say(draft, status, readyCondition, ready, clock.now());
   await commitDraft(deps, resource, stored, draft, signal);
   if (

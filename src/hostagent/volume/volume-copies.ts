@@ -8,7 +8,6 @@ import type { WorkResult } from '../../runtime/work-queue.ts';
 import type { AgentTools } from '../agent-tools.ts';
 import { HostError } from '../exec/host-error.ts';
 import type { InstanceDisks } from '../instance/disk/instance-disks.ts';
-import { instanceHostName } from '../instance/names.ts';
 import type { ReportProgress } from '../jobs.ts';
 import type { RecordStore } from '../record-store.ts';
 import type { OpenRemoteSource } from '../transfer/remote-source.ts';
@@ -17,19 +16,18 @@ import { describeJoined } from '../move/joined-disks.ts';
 import { evaluateVolumeCopy } from './evaluate-volume-copy.ts';
 import { settleOrphan, type Orphan, type OrphanDeps } from './settle-orphan.ts';
 import type { StrayVolumes } from './stray-volumes.ts';
+import { type TrashVolumeDeps, isLeftBehind, trashStrayVolume } from './trash-stray-volume.ts';
 import { keyOfVolumeId, volumeIdOf } from './volume-id.ts';
 import type { VolumeRecord } from './volume-record.ts';
 import { sizeVolume, volumeShapeOf } from './size-volume.ts';
 
-interface VolumeCopiesDeps extends AgentTools, OrphanDeps {
+interface VolumeCopiesDeps extends AgentTools, OrphanDeps, TrashVolumeDeps {
   readonly disks: Pick<
     InstanceDisks,
-    'detach' | 'grow' | 'isShared' | 'join' | 'limit' | 'listOf' | 'receive' | 'remove'
+    'detach' | 'grow' | 'isBusy' | 'isShared' | 'join' | 'limit' | 'listOf' | 'receive' | 'remove'
   >;
   readonly records: RecordStore<VolumeRecord>;
   readonly openRemoteSource: OpenRemoteSource;
-  /** Whether this host has a record of an instance of that name. */
-  readonly knowsInstance: (hostName: string) => Promise<boolean>;
   readonly strays: Pick<StrayVolumes, 'list' | 'set'>;
   readonly listOrphans: () => readonly Orphan[];
   readonly isMounted: (pool: string, id: string, signal: AbortSignal) => Promise<boolean>;
@@ -172,7 +170,7 @@ export class VolumeCopies {
     if (record === undefined) return;
     if (record.isDiscarded !== true) {
       if (record.arrivesWith !== undefined) return;
-      if ((record.epoch ?? 0) >= epoch || (await this.#belongsToStray(record, volume)))
+      if ((record.epoch ?? 0) >= epoch || isLeftBehind(record, volume))
         throw new HostError(
           'InUse',
           `its pool ${record.pool} has a copy ${id} that may be newer than the volume`,
@@ -201,8 +199,11 @@ export class VolumeCopies {
         !isJoinedBy(carrier?.status?.move, named.name, memberName) &&
         this.#letGo(id, pool, signal)
       );
-    const verdict = evaluateVolumeCopy(record, volume, carrier?.status?.move, memberName);
-    if (verdict === 'keep' || (await this.#belongsToStray(record, volume))) {
+    const isStray = volume?.status?.member !== memberName && isLeftBehind(record, volume);
+    const verdict = isStray
+      ? 'unknown'
+      : evaluateVolumeCopy(record, volume, carrier?.status?.move, memberName);
+    if (verdict === 'keep') {
       strays.set(id, undefined);
       return false;
     }
@@ -220,26 +221,20 @@ export class VolumeCopies {
   ): Promise<boolean> {
     const { isDiscarded, isMounted, strays } = this.#deps;
     const { name, namespace = 'default' } = parseKey(keyOfVolumeId(id));
+    if (this.#deps.disks.isBusy(id)) return false;
     const isInUse = await isMounted(record.pool, id, signal);
+    if (!isInUse && !isDiscarded(id) && record.isMade && this.#deps.trash.takesStrays()) {
+      const isKept = await trashStrayVolume(this.#deps, { id, record, volume }, signal);
+      strays.set(id, undefined);
+      return isKept && this.#letGo(id, record.pool, signal);
+    }
     const reason = volume === undefined ? 'Unknown' : 'PlacedElsewhere';
     strays.set(id, { id, namespace, name, state: isInUse ? 'VolumeInUse' : 'Volume', reason });
     if (isInUse) return false;
     return !isDiscarded(id) || this.#discard(id, record, signal);
   }
 
-  /** Whether these files have writes that a failover left behind. They are kept until a user discards the orphaned instance. */
-  async #belongsToStray(
-    { arrivesWith, epoch = 0 }: VolumeRecord,
-    volume: StorageVolume | undefined,
-  ): Promise<boolean> {
-    const healed = volume?.status?.healed;
-    if (healed === undefined || arrivesWith !== undefined || epoch >= healed.epoch) return false;
-    return this.#deps.knowsInstance(
-      instanceHostName(volume?.metadata.namespace ?? 'default', healed.instance),
-    );
-  }
-
-  /** A volume in a shared pool is not a copy, so it is only detached. */
+  /** Forgets a volume that stays in a shared pool, or in the trash. */
   async #letGo(id: string, pool: string, signal: AbortSignal): Promise<boolean> {
     if ((await this.#deps.disks.remove(id, pool, signal)) !== 'Done') return false;
     await this.#deps.records.remove(id);

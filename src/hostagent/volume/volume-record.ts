@@ -1,4 +1,4 @@
-import type { StorageVolumeRestore } from '../../api/generated/storage-volume.ts';
+import type { StorageVolumeRestore, StorageVolumeSpec } from '../../api/generated/storage-volume.ts';
 
 /** This host's record of a volume. */
 export interface VolumeRecord {
@@ -16,6 +16,8 @@ export interface VolumeRecord {
   readonly isJoined?: true;
   /** A copy left by a move, whose removal has started. */
   readonly isDiscarded?: true;
+  /** For the manifest of a stray. Absent for a file system. */
+  readonly contentType?: StorageVolumeSpec['contentType'];
   /** The last limit applied. Cleared by a restore, because the snapshot may have had another. */
   readonly sizeBytes?: number | undefined;
   /** The value of `spec.restore` that was last applied, or that was present at creation. */

@@ -6,6 +6,7 @@ import { instances, operations } from '../../api/generated/resources.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
 import { findUnplaced, type Progress, findUnresolved } from '../../api/instance/instance-progress.ts';
 import { buildOperation, type OperationRequest } from '../../api/operation.ts';
+import { longestDiskWorkMs } from '../../api/storage/disk-work.ts';
 import { hasFinished } from '../../operations/advance-operation.ts';
 import { isGranting } from './grants.ts';
 import { waitFor, waitUntil } from '../../runtime/wait-for.ts';
@@ -14,7 +15,7 @@ import { pathOf } from '../collection.ts';
 import type { Reply } from '../reply.ts';
 
 /** A disk that is being written reports no progress. */
-export const diskPatienceMs = 3 * 3_600_000;
+export const diskPatienceMs = longestDiskWorkMs;
 
 /** Enough for a pool or network that was just created, or for a few retries. Muster itself would keep trying. */
 const troublePatienceMs = 10_000;

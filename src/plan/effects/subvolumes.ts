@@ -1,4 +1,3 @@
-import type { Instance } from '../../api/generated/instance.ts';
 import {
   instances,
   operations,
@@ -8,17 +7,15 @@ import {
   transfers,
 } from '../../api/generated/resources.ts';
 import type { SnapshotOf } from '../../api/generated/snapshot.ts';
-import type { StorageVolume } from '../../api/generated/storage-volume.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
 import { snapshotSources } from '../../api/storage/snapshot-source.ts';
 import { findSubvolumeLoss } from '../../api/storage/subvolume-loss.ts';
 import type { StoreView } from '../../apiserver/admission/store-view.ts';
 import { foreseeCopy } from '../../operations/plan-copy.ts';
-import { volumesOf, findRootDisk } from '../../reconcilers/instance/devices.ts';
+import { volumesOf } from '../../reconcilers/instance/devices.ts';
+import { findPool, isVolume, type Disk } from '../disk-places.ts';
 import type { Scenario } from '../scenario.ts';
 import { expandIn } from './host-view.ts';
-
-type Disk = Instance | StorageVolume;
 
 /** Records the moves and copies that take a disk with nested subvolumes to a pool that cannot have them. */
 export function followSubvolumes(scenario: Scenario): void {
@@ -57,14 +54,6 @@ function getDisk(
   { metadata, spec: { of } }: KubernetesObject & { readonly spec: { readonly of: SnapshotOf } },
 ): Disk | undefined {
   return view.get<Disk>(snapshotSources[of.kind], { ...metadata, name: of.name });
-}
-
-function isVolume(disk: Disk): disk is StorageVolume {
-  return disk.kind === storageVolumes.kind;
-}
-
-function findPool(view: StoreView, disk: Disk): string | undefined {
-  return isVolume(disk) ? disk.spec.pool : findRootDisk(expandIn(view, disk).devices)?.pool;
 }
 
 /** Only the member can see subvolumes. Docker, which is their common user, needs `security.nesting`. */

@@ -156,7 +156,11 @@ function chooseAgain(
   if (localPool === undefined || instance.status?.sharedPool !== undefined)
     return { standby: undefined, problem: 'a disk in a shared pool is not copied; remove spec.standby' };
   const clean = listMembers()
-    .filter(({ status }) => status?.strays?.some((stray) => formatKey(stray) === keyOf(instance)) !== true)
+    .filter(
+      ({ status }) =>
+        status?.strays?.some((stray) => stray.inTrash !== true && formatKey(stray) === keyOf(instance)) !==
+        true,
+    )
     .map(({ metadata }) => metadata.name);
   const desired = { reason: 'healing', member: named, hasCopies: true } as const;
   const best = findPlace(instance, { ...desired, among: clean });

@@ -10,8 +10,8 @@ import { blocked, type Outcome, type Step } from '../step.ts';
 
 export interface PlacementDeps {
   readonly findPlace: FindPlace;
-  /** Returns the member that has a stray with this key. */
-  readonly findStray: (key: string) => string | undefined;
+  /** Returns the member with a stray that the instance waits for. */
+  readonly findStray: (instance: Instance) => string | undefined;
   /** The members that have not reported their strays since the database was recovered. */
   readonly listUnreported: () => readonly string[];
   /** Returns the member of a snapshot in the instance's namespace. */
@@ -33,7 +33,7 @@ export const placement: Step<Draft<Instance>, PlacementDeps> = {
     const { status } = draft;
     if (status.member !== undefined) return placed(draft);
     delete status.placement;
-    const holder = deps.findStray(keyOf(draft));
+    const holder = deps.findStray(draft);
     if (holder !== undefined) return describeLost(holder);
     // Only a new instance has to wait for reports of strays. One that has been placed before is fenced by its epoch.
     const unreported = status.epoch === undefined ? deps.listUnreported() : [];

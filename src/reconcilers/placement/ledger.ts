@@ -1,12 +1,14 @@
+import type { Instance } from '../../api/generated/instance.ts';
 import { mayHideStrays } from '../../api/healing/strays.ts';
 import { crc32 } from 'node:zlib';
+import { findOwningSet } from '../../api/instance/instance-set.ts';
 import { allocatableOf } from '../../api/placement/allocatable.ts';
 import { toDebianArchitecture } from '../../api/image/architecture.ts';
 import { memberSettings } from '../../api/defaults.ts';
 import { toMebibytes } from '../../api/placement/demand.ts';
-import type { Member } from '../../api/generated/member.ts';
+import type { Member, MemberStatusStray } from '../../api/generated/member.ts';
 import { listClaimed, Reservations, type Claim, type Reserved } from '../../api/placement/reservations.ts';
-import { formatKey } from '../../api/resource.ts';
+import { formatKey, keyOf } from '../../api/resource.ts';
 import { compareText } from '../../base/compare-text.ts';
 import { Cohorts, type Traits } from './cohorts.ts';
 import { hostnameLabel, labelOf, zoneLabel, type Labels } from '../../api/label-selector.ts';
@@ -62,7 +64,7 @@ export class Ledger {
   readonly #residents = new Map<string, Residents>();
   readonly #bookings = new Map<string, Booking>();
   #sorted: readonly Host[] | undefined;
-  #strays: ReadonlyMap<string, string> | undefined;
+  #strays: ReadonlyMap<string, readonly (MemberStatusStray & { readonly member: string })[]> | undefined;
   #unreported: readonly string[] | undefined;
 
   /** All members, sorted by name. */
@@ -83,14 +85,20 @@ export class Ledger {
     return [...(this.#residents.get(member)?.keys ?? [])].toSorted();
   }
 
-  /** Returns the member that has a stray instance with this key. */
-  findStray(key: string): string | undefined {
-    this.#strays ??= new Map(
+  /** Returns the member with a stray that this new instance waits for. A replica does not wait for one in the trash. */
+  findStray(instance: Instance): string | undefined {
+    this.#strays ??= Map.groupBy(
       this.hosts.flatMap(({ name, member }) =>
-        (member.status?.strays ?? []).map((stray) => [formatKey(stray), name]),
+        (member.status?.strays ?? []).map((stray) => ({ ...stray, member: name })),
       ),
+      formatKey,
     );
-    return this.#strays.get(key);
+    return this.#strays
+      .get(keyOf(instance))
+      ?.find(
+        ({ inTrash, reason }) =>
+          inTrash !== true || (reason !== 'PlacedElsewhere' && findOwningSet(instance) === undefined),
+      )?.member;
   }
 
   /** Returns the members that may have strays which they have not reported yet. */

@@ -237,9 +237,15 @@ function buildStrayFilter(instance: Instance, attached: readonly AttachedVolume[
   const key = keyOf(instance);
   const healed = attached.flatMap(({ volume }) => (volume.status?.healed === undefined ? [] : keyOf(volume)));
   return ({ name, member: { status } }) => {
-    if (status?.strays?.some((one) => formatKey(one) === key && !mayBeSpare(one, name, instance)) === true)
+    if (
+      status?.strays?.some(
+        (one) => one.inTrash !== true && formatKey(one) === key && !mayBeSpare(one, name, instance),
+      ) === true
+    )
       return `has a stray instance with this name; ${remedy}`;
-    const volume = status?.strayVolumes?.find((one) => healed.includes(formatKey(one)));
+    const volume = status?.strayVolumes?.find(
+      (one) => one.inTrash !== true && healed.includes(formatKey(one)),
+    );
     return volume && `has a stray of volume ${volume.name}; ${remedy}`;
   };
 }

@@ -1,29 +1,36 @@
 import { ignoreReasons } from '../../api/api-error.ts';
 import { namespaces } from '../../api/builtin.ts';
-import { wantsRunning } from '../../api/defaults.ts';
+import { wantsRunning, wantsFrozen } from '../../api/defaults.ts';
 import type { InstanceSet } from '../../api/generated/instance-set.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import { images, instances, instanceSets, storageVolumes } from '../../api/generated/resources.ts';
+import { hasCompleted } from '../../api/instance/dependencies.ts';
 import { buildReplica, findOwningSet, hasReplica } from '../../api/instance/instance-set.ts';
+import { isServing } from '../../api/instance/is-ready.ts';
 import { instanceSetLabel, restartedAnnotation, templateHashLabel } from '../../api/instance/set-marks.ts';
 import { buildRunPatch } from '../../api/instance/run-patch.ts';
+import { shouldRun } from '../../api/instance/should-run.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
 import { referToTarget } from '../../api/operation.ts';
 import { nameSource } from '../../api/storage/snapshot-source.ts';
 import { isSharing } from '../../api/sharing.ts';
 import { mergeDiff } from '../../runtime/commit.ts';
-import { read, tryCreate } from '../client.ts';
+import { read, tryCreate, waitUntil } from '../client.ts';
 import { findResource } from '../kinds.ts';
 import { comesWithNamespace } from '../plan/plan-restore.ts';
 import type { RestorePlan } from '../plan/restore-plan.ts';
 import { createMarked, ignoreCancellation, patch, type Job } from '../restore-job.ts';
 import type { Source } from '../sources/source.ts';
+import { consumeItem } from '../sources/trash-items.ts';
 import { releaseClaims } from './claim-instances.ts';
 import { createDisk } from './create-disks.ts';
-import { nameFormerSnapshot, overwriteDisks, replaceSpec } from './overwrite-disks.ts';
+import { dropForSpace } from './drop-for-space.ts';
+import { nameFormerSnapshot, overwriteDisks, replaceSpec, readAffected } from './overwrite-disks.ts';
 import { supplyImage } from './stage-disk.ts';
+import { finishSwaps, isSwapped, prepareSwaps } from './swap-disks.ts';
 
 const maxNotes = 100;
+const startupMs = 10 * 60_000;
 
 /** Dry-runs the disks' objects as the requester, so that the API checks permissions, quotas and restrictions. */
 export async function tryPlan(job: Job, plan: RestorePlan): Promise<void> {
@@ -39,12 +46,13 @@ export async function tryPlan(job: Job, plan: RestorePlan): Promise<void> {
 export async function applyPlan(job: Job, source: Source, plan: RestorePlan): Promise<string> {
   const disks = [...plan.volumes, ...plan.instances];
   const kept = disks
-    .filter(({ existing }) => existing !== undefined)
+    .filter((one) => one.existing !== undefined && !isSwapped(one))
     .map(({ object }) => referToTarget(object))
     .map((of) => `the former disk of ${of.name} is kept as Snapshot ${nameFormerSnapshot(job, of)}`);
   await job.report('creating objects', {
     notes: [...kept, ...plan.notes].slice(0, maxNotes),
   });
+  await dropForSpace(job, plan.drops ?? []);
   for (const object of plan.first) await createDependency(job, object);
   for (const { object, item } of plan.images) {
     await job.report(`restoring image ${object.metadata.name}`);
@@ -57,21 +65,46 @@ export async function applyPlan(job: Job, source: Source, plan: RestorePlan): Pr
     await createDisk(job, source, planned);
   }
   await overwriteDisks(job, source, plan);
-  for (const planned of plan.instances) await replaceSpec(job, planned, false);
+  const swaps = await prepareSwaps(job, plan);
+  for (const planned of plan.instances) if (!isSwapped(planned)) await replaceSpec(job, planned, false);
   for (const object of plan.last) await createDependency(job, object);
   for (const { object, specAfterwards } of plan.images)
     await patch(job.user, images, object, { spec: specAfterwards });
   // From here on, neither a failure nor a cancellation is undone, because an undo would destroy what the instances
   // write.
-  await job.report('starting', { progress: `${disks.length}/${disks.length}`, committed: true });
+  await job.report(swaps ? 'swapping the disks' : 'starting', {
+    progress: `${disks.length}/${disks.length}`,
+    committed: true,
+    ...(swaps && { restored: swaps }),
+  });
   const committed = ignoreCancellation(job);
-  await source.finish?.(committed);
+  await finishSwaps(committed, swaps ?? []);
+  // The spec follows the disk, so that the item of the former disk has the former spec.
+  for (const planned of plan.instances.filter(isSwapped)) await replaceSpec(committed, planned, false);
+  for (const { existing, trashItem } of disks)
+    if (trashItem && !existing) await consumeItem(committed, trashItem);
   for (const { object, original, staged } of plan.instances)
     if (staged === undefined) await release(committed, object, original);
   await releaseClaims(committed);
+  if (job.restore.spec.trashItem !== undefined) await awaitServing(job, plan);
   const count = (length: number, { kind }: { readonly kind: string }): string =>
     `${length} ${kind}${length === 1 ? '' : 's'}`;
   return `restored ${count(plan.instances.length, instances)} and ${count(plan.volumes.length, storageVolumes)}`;
+}
+
+/** An undo has succeeded only when the service is back. */
+async function awaitServing(job: Job, plan: RestorePlan): Promise<void> {
+  const names = [...plan.instances.map(({ object }) => object), ...(await readAffected(job, plan))].map(
+    ({ metadata }) => metadata.name,
+  );
+  const isBack = (seen: Instance): boolean =>
+    isServing(seen) || !shouldRun(seen) || wantsFrozen(seen.spec) || hasCompleted(seen);
+  for (const name of new Set(names)) {
+    const instance = await read(job.own, instances, name);
+    if (instance === undefined || isBack(instance)) continue;
+    await job.report(`waiting until ${name} serves`);
+    await job.whileIdle(() => waitUntil(job.own, instances, instance, isBack, startupMs));
+  }
 }
 
 async function createDependency(job: Job, object: KubernetesObject): Promise<void> {

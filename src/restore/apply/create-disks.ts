@@ -126,12 +126,18 @@ export async function place(
   more: object,
 ): Promise<void> {
   const { object, original, pool } = planned as PlannedDisk<Instance>; // the instance was created from it
-  const { rebuildOnImageUpdate, image = '', profiles = null } = object.spec;
+  const {
+    rebuildOnImageUpdate,
+    image = '',
+    profiles = null,
+    rebuild: rebuilt,
+    restore: restored,
+  } = object.spec;
   // With `rebuildOnImageUpdate`, record the Image's current digest, because an older one would trigger a rebuild at once.
   const followed = rebuildOnImageUpdate === true ? await read(own, images, image) : undefined;
   const { driver = 'dir' } = (await own.clusterApi.get(storagePools, { name: pool }, own.signal))?.spec ?? {};
   const imageDigest = followed?.status?.digest ?? original.status?.imageDigest ?? 'none';
   const sharedPool = isSharedDriver(driver) ? pool : undefined;
-  await patch(own, instances, instance, { status: { imageDigest, sharedPool, ...more } });
+  await patch(own, instances, instance, { status: { imageDigest, sharedPool, rebuilt, restored, ...more } });
   await patch(user, instances, instance, { spec: { profiles } });
 }

@@ -8,7 +8,6 @@ import type { Instance } from '../../api/generated/instance.ts';
 import { images, instances, operations, profiles, snapshots } from '../../api/generated/resources.ts';
 import type { Snapshot, SnapshotOf } from '../../api/generated/snapshot.ts';
 import { shouldRun } from '../../api/instance/should-run.ts';
-import type { KubernetesObject } from '../../api/meta.ts';
 import { buildOperation, referToTarget, type OperationRequest } from '../../api/operation.ts';
 import { readDiskID } from '../../api/storage/disk-requests.ts';
 import { nameSnapshotOf } from '../../api/storage/snapshot-names.ts';
@@ -16,8 +15,8 @@ import { nameSource } from '../../api/storage/snapshot-source.ts';
 import { isJsonObject, parseJson } from '../../base/json-object.ts';
 import { mergeDiff } from '../../runtime/commit.ts';
 import { isReady, read, waitFor, waitUntil, type Client } from '../client.ts';
-import { findObject, findResource, selectKind } from '../kinds.ts';
-import { listVolumeNames, type GetProfile } from '../plan/adapt-spec.ts';
+import { findResource } from '../kinds.ts';
+import { listAffected } from '../plan/list-affected.ts';
 import { isInstance, type PlannedDisk, type RestorePlan, type Subject } from '../plan/restore-plan.ts';
 import { createMarked, isCreatedBy, listPresent, patch, remove, reread, type Job } from '../restore-job.ts';
 import type { Source } from '../sources/source.ts';
@@ -28,26 +27,6 @@ import { releaseImage, stageDisk } from './stage-disk.ts';
 const formerSpecAnnotation = 'muster.dev/former-spec';
 
 type Entry = BackupRestoreStatusRestored;
-
-/**
- * Returns the instances that must not run while the disks are overwritten: the owners of the root disks, and the
- * instances that use the volumes.
- */
-export function listAffected(
-  present: readonly KubernetesObject[],
-  plan: Pick<RestorePlan, 'instances' | 'volumes'>,
-): readonly Instance[] {
-  const [roots, volumes] = [plan.instances, plan.volumes].map(
-    (disks: readonly PlannedDisk[]) =>
-      new Set(disks.flatMap(({ existing }) => existing?.metadata.name ?? [])),
-  );
-  const getProfile: GetProfile = (name) => findObject(present, profiles, name);
-  return selectKind(present, instances).filter(
-    ({ metadata, spec }) =>
-      roots?.has(metadata.name) === true ||
-      listVolumeNames(spec, getProfile).some((name) => volumes?.has(name)),
-  );
-}
 
 /** Stages all content first, so that the instances stop only once the backup is known to be readable. */
 export async function overwriteDisks(job: Job, source: Source, plan: RestorePlan): Promise<void> {
@@ -98,7 +77,7 @@ export async function keepFormerDisk(job: Job, subject: Subject, source: string)
   });
 }
 
-async function readAffected(job: Job, plan: RestorePlan): Promise<readonly Instance[]> {
+export async function readAffected(job: Job, plan: RestorePlan): Promise<readonly Instance[]> {
   return listAffected([...(await listPresent(job, instances)), ...(await listPresent(job, profiles))], plan);
 }
 
@@ -106,7 +85,11 @@ async function readAffected(job: Job, plan: RestorePlan): Promise<readonly Insta
  * The last check before a disk is erased. The safety snapshots are complete only if no instance has run since they were
  * taken.
  */
-async function requireUnchanged(job: Job, plan: RestorePlan, stopped: readonly Instance[]): Promise<void> {
+export async function requireUnchanged(
+  job: Job,
+  plan: RestorePlan,
+  stopped: readonly Instance[],
+): Promise<void> {
   for (const now of await readAffected(job, plan)) {
     const before = stopped.find(({ metadata }) => metadata.uid === now.metadata.uid);
     if (before === undefined)

@@ -1,48 +1,33 @@
 // Gives the disk of a TrashItem to a new instance or volume, by a rename in its pool.
-import { isInGroups } from '../../api/access/restriction.ts';
 import { ignoreReasons } from '../../api/api-error.ts';
 import { resourceQuotas } from '../../api/builtin.ts';
-import { isTrue } from '../../api/conditions.ts';
-import { parseBytes } from '../../api/formats/quantity.ts';
-import {
-  instances,
-  profiles,
-  restrictions,
-  snapshots,
-  storageVolumes,
-  trashItems,
-} from '../../api/generated/resources.ts';
+import { isTrue, findCondition } from '../../api/conditions.ts';
+import { instances, snapshots, storageVolumes, trashItems } from '../../api/generated/resources.ts';
 import type { Snapshot } from '../../api/generated/snapshot.ts';
 import type { TrashItem, TrashItemSpec } from '../../api/generated/trash-item.ts';
-import { expandPresent } from '../../api/instance/expand-instance.ts';
-import type { KubernetesObject } from '../../api/meta.ts';
-import { restrictionName, snapshotFinalizer } from '../../api/names.ts';
+import { snapshotFinalizer } from '../../api/names.ts';
+import { readyCondition } from '../../api/report-condition.ts';
 import { nameDiskOf } from '../../api/storage/disk-names.ts';
 import { nameSnapshotOf } from '../../api/storage/snapshot-names.ts';
 import { findSource } from '../../api/storage/snapshot-source.ts';
+import type { StorageQuota } from '../../api/storage/trash-drops.ts';
 import { outlastElection } from '../../runtime/outlast-election.ts';
 import { retryOnConflict } from '../../runtime/retry-on-conflict.ts';
-import { isReady, listAll, poll, tryCreate, waitUntil } from '../client.ts';
-import { findObject, findResource, selectKind } from '../kinds.ts';
+import { isReady, listAll, poll, tryCreate, waitUntil, read } from '../client.ts';
+import { findResource, selectKind } from '../kinds.ts';
 import {
   buildSnapshot,
   isInstance,
-  isOnline,
   type ClusterFacts,
   type PlannedDisk,
   type Subject,
 } from '../plan/restore-plan.ts';
-import { listPresent, patchIfUnchanged, type Job } from '../restore-job.ts';
+import { listPresent, patchIfUnchanged, type Job, patch } from '../restore-job.ts';
 import { awaitFreeName, createFrom, createUnplaced, place } from './create-disks.ts';
 import { placementMs } from './deliver-disk.ts';
 
 type Kept = NonNullable<TrashItemSpec['snapshots']>[number];
 
-interface Quota extends KubernetesObject {
-  readonly status?: Partial<Record<'hard' | 'used', Record<string, string>>>;
-}
-
-const maxNamesBytes = 235;
 const snapshotsMs = 10_000;
 const snapshotCount = 'count/snapshots.muster.dev';
 
@@ -57,7 +42,7 @@ export async function checkSnapshots(
     ({ expiresAt }) => expiresAt === undefined || expiresAt > spec.erasedAt,
   );
   if (kept[0] === undefined) return;
-  for (const { metadata, status } of selectKind<Quota>(present, resourceQuotas))
+  for (const { metadata, status } of selectKind<StorageQuota>(present, resourceQuotas))
     if (
       Number(status?.used?.[snapshotCount] ?? 0) + kept.length >
       Number(status?.hard?.[snapshotCount] ?? Infinity)
@@ -112,24 +97,39 @@ async function createWaitingVolume(job: Job, item: TrashItem, planned: PlannedDi
 /** Places an instance, and waits until the member has found the disk and its snapshots. */
 async function awaitDisk(
   job: Job,
-  { spec: { member } }: TrashItem,
+  { spec: { member, inUseSince: diskSince } }: TrashItem,
   planned: PlannedDisk,
   subject: Subject,
 ): Promise<void> {
   const { own } = job;
   if (isInstance(subject)) {
-    await place(job, planned, subject, member === undefined ? {} : { member, epoch: 1 });
+    await place(job, planned, subject, { diskSince, ...(member !== undefined && { member, epoch: 1 }) });
     await waitUntil(own, instances, subject, (seen) => isTrue(seen.status, 'Prepared'), placementMs);
-  } else await waitUntil(own, storageVolumes, subject, isReady, placementMs);
+  } else {
+    await waitUntil(own, storageVolumes, subject, isReady, placementMs);
+    await patch(own, storageVolumes, subject, { status: { diskSince } });
+  }
+  await awaitSnapshots(job, subject);
+}
+
+export async function awaitSnapshots(job: Job, subject: Subject): Promise<void> {
+  const { own } = job;
   const isPending = (one: Snapshot): boolean =>
-    findSource(one)?.uid === subject.metadata.uid && !isReady(one);
+    findSource(one)?.uid === subject.metadata.uid &&
+    !isReady(one) &&
+    findCondition(one.status, readyCondition)?.reason !== 'Gone';
   await poll(own, snapshotsMs, async () => !(await listPresent(job, snapshots)).some(isPending));
 }
 
-async function recreateSnapshot({ own }: Job, subject: Subject, kept: Kept): Promise<void> {
+export async function recreateSnapshot({ own }: Job, subject: Subject, kept: Kept): Promise<void> {
   const { apiVersion, kind, metadata } = subject;
   const plain = buildSnapshot(subject, kept);
-  const isFree = await awaitFreeName(own, plain);
+  const namesake = await read(own, snapshots, plain.metadata.name);
+  const staysTaken =
+    namesake &&
+    findSource(namesake)?.uid === metadata.uid &&
+    namesake.metadata.deletionTimestamp === undefined;
+  const isFree = namesake === undefined || (staysTaken !== true && (await awaitFreeName(own, plain)));
   const snapshot = {
     ...plain,
     metadata: {
@@ -152,36 +152,4 @@ async function recreateSnapshot({ own }: Job, subject: Subject, kept: Kept): Pro
   await outlastElection(() => own.clusterApi.create(snapshots, snapshot, own.signal)).catch(
     ignoreReasons('AlreadyExists'),
   );
-}
-
-/** Whether the object can have the item's own disk, which stays in its pool and on its member. */
-export function canHandOver(
-  { spec }: TrashItem,
-  { object, existing, pool, member }: PlannedDisk,
-  facts: ClusterFacts,
-): boolean {
-  if (existing !== undefined || pool !== spec.pool) return false;
-  const { namespace, present, members } = facts;
-  const { devices } = isInstance(object)
-    ? expandPresent(object, (name) => findObject(present, profiles, name))
-    : {};
-  const { size } = isInstance(object)
-    ? (devices?.values().find(({ disk }) => disk?.path === '/')?.disk ?? {})
-    : object.spec;
-  // A quota counts the size in the spec, so the disk must not be larger than that.
-  if (size !== undefined && parseBytes(size) < (spec.sizeBytes ?? Infinity)) return false;
-  // In a pool, the names of a disk and of its snapshot must fit into one file name together.
-  const diskBytes = Math.max(
-    spec.disk.length,
-    nameDiskOf({ ...object, metadata: { ...object.metadata, namespace } }).length,
-  );
-  if (spec.snapshots?.some(({ storedName }) => diskBytes + storedName.length > maxNamesBytes) === true)
-    return false;
-  if (spec.member === undefined) return true;
-  const holder = members.find(({ metadata }) => metadata.name === spec.member);
-  const isAllowed = isInGroups(
-    holder,
-    findObject(present, restrictions, restrictionName)?.spec.clusterGroups,
-  );
-  return isAllowed && isOnline(facts, spec.member) && (member ?? spec.member) === spec.member;
 }

@@ -1,5 +1,12 @@
 import { humanizeBytes } from '../../api/formats/quantity.ts';
+import type { TrashItem } from '../../api/generated/trash-item.ts';
 import { isSharedDriver } from '../../api/storage/is-shared-driver.ts';
+import {
+  type StorageQuota,
+  chooseDrops,
+  listDroppable,
+  sumItemBytes,
+} from '../../api/storage/trash-drops.ts';
 import { isOnline, listFreeBytes, type Facts, type PlannedDisk, type RestorePlan } from './restore-plan.ts';
 
 /** The space that a member's image store keeps free for the database. */
@@ -9,17 +16,29 @@ const sum = (numbers: Iterable<number>): number => [...numbers].reduce((a, b) =>
 const sizeOf = ({ item }: Pick<PlannedDisk, 'item'>): number => item?.sizeBytes ?? 0;
 
 /**
- * Throws if the content cannot fit. It counts the sizes in the backup, which are too low where that is compressed.
+ * Returns the TrashItems whose space the content needs, and throws if it cannot fit.
+ * It counts the sizes in the backup, which are too low where that is compressed.
  * `stagingBytes` is the free space in the data directory of each online member.
  */
 export function checkSpace(
   facts: Pick<Facts, 'members' | 'pools'>,
   plan: Pick<RestorePlan, 'images' | 'instances' | 'volumes'>,
   stagingBytes: ReadonlyMap<string, number>,
-): void {
-  const disks = [...plan.volumes, ...plan.instances];
+  trash: { readonly items: readonly TrashItem[]; readonly quotas: readonly StorageQuota[] } = {
+    items: [],
+    quotas: [],
+  },
+): readonly TrashItem[] {
+  const disks = [...plan.volumes, ...plan.instances].filter(({ trashItem }) => trashItem === undefined);
+  const drops = new Set<TrashItem>();
   for (const [pool, own] of Map.groupBy(disks, (disk) => disk.pool)) {
-    const free = listFreeBytes(facts, pool);
+    const unused = listFreeBytes(facts, pool);
+    const free = new Map(
+      [...unused].map(([name, bytes]) => [
+        name,
+        bytes + sumItemBytes(listDroppable(trash.items, pool, name)),
+      ]),
+    );
     const isShared = isSharedDriver(
       facts.pools.find(({ metadata }) => metadata.name === pool)?.spec.driver ?? 'dir',
     );
@@ -36,6 +55,11 @@ export function checkSpace(
       const neededBytes =
         member === undefined ? Math.max(...sizes) : sum(sizes) + sum(there.filter(isOverwritten).map(sizeOf));
       demand(`in pool ${pool}`, neededBytes, free, member);
+      // A member that the scheduler chooses later drops items by itself, once it runs out of space.
+      const on = member ?? (isShared || free.size === 1 ? [...free.keys()][0] : undefined);
+      const lackBytes = neededBytes - (unused.get(on ?? '') ?? Infinity);
+      for (const item of chooseDrops(listDroppable(trash.items, pool, on), lackBytes, trash.quotas))
+        drops.add(item);
     }
     const totalBytes = isShared ? Math.max(...free.values()) : sum(free.values());
     demand(`in pool ${pool}`, sum(own.map(sizeOf)), new Map([['', totalBytes]]), undefined);
@@ -46,6 +70,7 @@ export function checkSpace(
     const neededBytes = stagedBytes + sum(plan.images.map(sizeOf)) + keptFreeBytes;
     demand('for staging in the data directory', neededBytes, stagingBytes, member);
   }
+  return [...drops];
 }
 
 function isOverwritten({ existing }: PlannedDisk): boolean {

@@ -2,7 +2,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { configMaps, secrets } from '../../api/builtin.ts';
 import { restoredFromAnnotation } from '../../api/cluster/backup.ts';
 import { hasFeature } from '../../api/cluster/features.ts';
-import { instanceProfiles, instanceType } from '../../api/defaults.ts';
+import { instanceProfiles, instanceType, wantsRunning } from '../../api/defaults.ts';
 import type { Instance, InstanceSpec } from '../../api/generated/instance.ts';
 import {
   instances,
@@ -63,7 +63,9 @@ export function planInstance(
   const getProfile: GetProfile = (profile) => findObject(available, profiles, profile);
   const adapted = adaptIdentity(facts, original, name, getProfile);
   const placed =
-    existing === undefined ? place(facts, adapted.spec) : keepFixed(adapted.spec, existing, getProfile);
+    existing === undefined
+      ? place(facts, adapted.spec)
+      : keepFixed(facts, adapted.spec, existing, getProfile);
   checkReferences(facts, name, placed.spec, available);
   const wanted = existing?.status?.member ?? placed.spec.placement?.member;
   const member = volumes.planAttached(name, listVolumeNames(placed.spec, getProfile), wanted);
@@ -110,7 +112,13 @@ function adaptIdentity(facts: Facts, original: Instance, name: string, getProfil
     const after = listBootDependencies(original, restored).map(({ metadata }) => metadata.name);
     return { spec: { ...spec, boot: { ...spec.boot, after } }, notes };
   }
-  const spec = withOwnHardware(withoutHistory(original.spec));
+  // A request that an instance has from its creation counts as done. Without it, the unchanged manifest would erase the disk.
+  const { rebuild, restore } = name === original.metadata.name ? original.spec : {};
+  const spec = withOwnHardware({
+    ...withoutHistory(original.spec),
+    ...(rebuild !== undefined && { rebuild }),
+    ...(restore && { restore }),
+  });
   const key = `${facts.namespace}/${name}`;
   const others = facts.instances.filter((one) => keyOf(one) !== key);
   if (others.some((one) => keyOf(one) === keyOf(original))) return withoutClaims(spec, getProfile);
@@ -188,7 +196,12 @@ function place({ request: { to }, members }: Facts, spec: InstanceSpec): Adapted
  * Returns the spec of an overwritten instance. It keeps the existing fields that are immutable, or whose change would move the
  * instance or put its disk at risk.
  */
-function keepFixed(spec: InstanceSpec, existing: Instance, getProfile: GetProfile): Adapted {
+function keepFixed(
+  { keepsSpec, request }: Facts,
+  spec: InstanceSpec,
+  existing: Instance,
+  getProfile: GetProfile,
+): Adapted {
   const fail = (cause: string): never => {
     throw new Error(
       `instance ${existing.metadata.name} cannot be overwritten: ${cause}; delete it, or pass --as NEW`,
@@ -212,6 +225,7 @@ function keepFixed(spec: InstanceSpec, existing: Instance, getProfile: GetProfil
   const set = findOwningSet(existing);
   if (set !== undefined)
     return { spec: existing.spec, notes: [`it keeps the spec that set ${set.name} gave it`] };
+  if (keepsSpec === true) return { spec: existing.spec, notes: [] };
   const { image, from, placement, rebuild, rebuildOnImageUpdate, renamedFrom, restore, moveToPool } =
     existing.spec;
   const fixed = { image, from, placement, rebuild, rebuildOnImageUpdate, renamedFrom, restore, moveToPool };
@@ -219,8 +233,10 @@ function keepFixed(spec: InstanceSpec, existing: Instance, getProfile: GetProfil
     ...spec.security,
     protectedFromDeletion: true,
   };
+  // An instance is often stopped only to be deleted, and an undo must not stop its successor.
+  const { running } = request.trashItem !== undefined && wantsRunning(existing.spec) ? existing.spec : spec;
   return {
-    spec: { ...spec, ...fixed, ephemeral: existing.spec.ephemeral, ...(security && { security }) },
+    spec: { ...spec, ...fixed, running, ephemeral: existing.spec.ephemeral, ...(security && { security }) },
     notes: [],
   };
 }

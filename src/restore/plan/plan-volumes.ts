@@ -32,8 +32,12 @@ export class VolumePlanner {
   planAttached(instance: string, volumes: readonly string[], member: string | undefined): string | undefined {
     // A drill restores an instance's dependencies first, and they may share a volume with it.
     const { keepVolumes = isDrillNamespace(this.#facts.namespace) } = this.#facts.request;
+    const isLeftAlone = (name: string): boolean =>
+      this.#facts.request.trashItem === undefined
+        ? keepVolumes
+        : findObject(this.#facts.contents.objects, storageVolumes, name) === undefined;
     const kept = volumes.filter(
-      (name) => keepVolumes && !this.names.has(name) && this.#find(name) !== undefined,
+      (name) => isLeftAlone(name) && !this.names.has(name) && this.#find(name) !== undefined,
     );
     for (const name of kept) {
       this.names.set(name, name);
@@ -132,7 +136,10 @@ export class VolumePlanner {
       ...volumeSpecForImport(original.spec),
       pool,
       member: mayTarget ? member : undefined,
-      ...(name === original.metadata.name && { volumeName: original.spec.volumeName }),
+      ...(name === original.metadata.name && {
+        volumeName: original.spec.volumeName,
+        restore: original.spec.restore,
+      }),
       ...(isolated && { snapshots: undefined }),
     };
     const metadata = carryMetadata(original.metadata, name, facts.namespace);
@@ -163,6 +170,13 @@ export class VolumePlanner {
     };
     if ((original.spec.contentType ?? 'filesystem') !== (existing.spec.contentType ?? 'filesystem'))
       fail('its content type differs from the backup');
+    // A swap needs no former content, and stops the volume's users by itself.
+    if (
+      this.#facts.maySwap === true &&
+      (this.#facts.request.of.kind === 'StorageVolume' ||
+        this.#listUsers(name).every(({ metadata }) => this.#overwritten.has(metadata.name)))
+    )
+      return;
     if (existing.status?.path === undefined) fail('it has no content yet; delete it first');
     const isMemberGone = !this.#facts.members.some(
       ({ metadata }) => metadata.name === existing.status?.member,

@@ -6,6 +6,7 @@ import { snapshots } from '../../api/generated/resources.ts';
 import type { Snapshot } from '../../api/generated/snapshot.ts';
 import type { StoragePool } from '../../api/generated/storage-pool.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
+import type { TrashItem } from '../../api/generated/trash-item.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
 import { referToTarget } from '../../api/operation.ts';
 import { nameSnapshotOf } from '../../api/storage/snapshot-names.ts';
@@ -15,6 +16,10 @@ export type RestoreRequest = Omit<BackupRestoreSpec, 'backup'> & { readonly of: 
 
 export interface Facts extends ClusterFacts {
   readonly contents: Contents;
+  /** An overwritten instance keeps its spec, because the one that comes with the disk is outdated. */
+  readonly keepsSpec?: boolean;
+  /** The plan is used only if every overwritten disk can be swapped with a TrashItem. */
+  readonly maySwap?: boolean;
 }
 
 export interface ClusterFacts {
@@ -48,6 +53,8 @@ export interface PlannedDisk<T extends Subject = Subject> {
   readonly staged?: StagedDisk;
   /** The existing object that the restore overwrites. */
   readonly existing?: T | undefined;
+  /** The object gets the disk of this item by a rename, which needs no space. `item` is then absent. */
+  readonly trashItem?: TrashItem;
   readonly pool: string;
   /** The member that gets the disk. Undefined if the scheduler chooses the member. */
   readonly member: string | undefined;
@@ -67,6 +74,8 @@ export interface RestorePlan {
   readonly volumes: readonly PlannedDisk<StorageVolume>[];
   readonly instances: readonly PlannedDisk<Instance>[];
   readonly last: readonly KubernetesObject[];
+  /** The items that give up their space first. */
+  readonly drops?: readonly TrashItem[];
   /** Notes for the user on how the result differs from the backup. */
   readonly notes: readonly string[];
 }

@@ -1,7 +1,6 @@
 import type { Image } from '../../api/generated/image.ts';
 import type { Snapshot } from '../../api/generated/snapshot.ts';
 import type { ClusterFacts, PlannedDisk, RestorePlan, Subject } from '../plan/restore-plan.ts';
-import type { Job } from '../restore-job.ts';
 import type { Item } from './read-contents.ts';
 
 /** Where the disks of a restore come from: a backup, a client's upload, an export or the trash. */
@@ -15,8 +14,6 @@ export interface Source {
    * finish without this job.
    */
   readonly follow?: (seen: Snapshot | Subject) => void;
-  /** Called once every disk is in place. */
-  readonly finish?: (job: Job) => Promise<void>;
 }
 
 /** A source that also has the objects, and can be planned again when the cluster has changed. */

@@ -1,79 +1,87 @@
 import { createHash } from 'node:crypto';
 import type { IncomingMessage } from 'node:http';
+import { hasFeature } from '../../api/cluster/features.ts';
+import { findCondition } from '../../api/conditions.ts';
 import { humanizeBytes } from '../../api/formats/quantity.ts';
 import type { BackupRestoreTrashItem } from '../../api/generated/backup-restore.ts';
-import { storagePools, trashItems } from '../../api/generated/resources.ts';
+import type { Instance } from '../../api/generated/instance.ts';
+import { storagePools, trashItems, instances, snapshots } from '../../api/generated/resources.ts';
 import type { TrashItem } from '../../api/generated/trash-item.ts';
 import { resourcePath } from '../../api/resource.ts';
 import { metadataBytesHeader } from '../../api/storage/snapshot-content.ts';
+import { isStrayItem, readManifest } from '../../api/storage/trash.ts';
 import { sendContent } from '../../runtime/send-content.ts';
+import { placementMs } from '../apply/deliver-disk.ts';
 import { uploadDisk } from '../apply/stage-disk.ts';
-import { canHandOver, checkSnapshots, handOverDisk } from '../apply/take-from-trash.ts';
-import { read } from '../client.ts';
-import { findObject } from '../kinds.ts';
+import { checkSnapshots, handOverDisk } from '../apply/take-from-trash.ts';
+import { read, waitUntil } from '../client.ts';
+import { findObject, findResource } from '../kinds.ts';
+import { planFromTrash } from '../plan/plan-from-trash.ts';
 import { isUp } from '../plan/plan-refill.ts';
-import { planRestore } from '../plan/plan-restore.ts';
-import {
-  isInstance,
-  isOnline,
-  type ClusterFacts,
-  type RestorePlan,
-  type Subject,
-} from '../plan/restore-plan.ts';
-import { remove, type Job } from '../restore-job.ts';
+import { isOnline, type ClusterFacts, type RestorePlan, type PlannedDisk } from '../plan/restore-plan.ts';
+import { type Job, listPresent, patch } from '../restore-job.ts';
 import type { Item } from './read-contents.ts';
 import type { PlanningSource } from './source.ts';
+import { chooseCompanions, readItem, reserveItem } from './trash-items.ts';
 
-/** A placeholder for the digest until a plan needs the content, because computing the digest reads the whole disk. */
-const unknownDigest = `sha256:${'0'.repeat(64)}`;
 const reportEveryBytes = 256 * 1024 ** 2;
 
-/** A TrashItem as the source of a restore. A new object gets the item's own disk if it can; all others get a copy. */
-export async function openTrashSource(job: Job, wanted: BackupRestoreTrashItem): Promise<PlanningSource> {
-  // Read as the requester, who must have permission to read the item.
-  const item = await read(
-    { ...job.user, namespace: wanted.namespace ?? job.user.namespace },
-    trashItems,
-    wanted.name,
-  );
-  if (item === undefined || item.metadata.deletionTimestamp !== undefined)
-    throw new Error(`${wanted.name} is no longer in the trash`);
-  const subject = JSON.parse(item.spec.manifest) as Subject; // the API validates the object at its creation
-  const type = isInstance(subject) ? subject.spec.type : undefined;
-  let disk: Item = {
-    ...item.spec.of,
-    uid: subject.metadata.uid ?? '',
-    digest: unknownDigest,
-    sizeBytes: 0,
-    type,
+/** TrashItems as the source of a restore. An object gets an item's own disk if it can, and otherwise a copy. */
+export async function openTrashSource(job: Job, { name }: BackupRestoreTrashItem): Promise<PlanningSource> {
+  const root = await readItem(job, name);
+  await awaitFirstDisk(job, root);
+  /** Both are keyed by the uid of the object that had the disk. */
+  const items = new Map<string, TrashItem>();
+  const measured = new Map<string, Awaited<ReturnType<typeof measure>>>();
+  const open = (uid: string): Promise<IncomingMessage> => {
+    const path = `${resourcePath(trashItems, (items.get(uid) ?? root).metadata)}/content`;
+    return sendContent(job.own.endpoint, { method: 'GET', path }, job.own.signal);
   };
-  let isHandedOver = false;
-  const request = { method: 'GET', path: `${resourcePath(trashItems, item.metadata)}/content` } as const;
-  const open = (): Promise<IncomingMessage> => sendContent(job.own.endpoint, request, job.own.signal);
   return {
     async plan(cluster) {
+      const companions = await chooseCompanions(job, root, cluster);
+      items.clear();
+      for (const item of [root, ...companions.items]) items.set(readManifest(item).metadata.uid ?? '', item);
+      const present = await listPresent(job, snapshots);
       const plan = (): RestorePlan =>
-        planRestore({ ...cluster, contents: { objects: [subject], items: [disk] } });
+        planFromTrash({ ...cluster, keepsSpec: isStrayItem(root) }, items, measured, present);
       const draft = plan();
-      const [planned] = [...draft.volumes, ...draft.instances];
-      checkMembers(item, planned?.member, cluster);
-      isHandedOver = planned !== undefined && canHandOver(item, planned, cluster);
-      if (planned !== undefined && isHandedOver) await checkSnapshots(job, item, planned, cluster);
-      if (disk.digest === unknownDigest && (!isHandedOver || draft.images.length > 0))
-        disk = { ...disk, ...(await measure(job, await open())) };
-      const isLeft = !isHandedOver && item.spec.snapshots?.[0] !== undefined;
-      const note = `its disk is copied, so its snapshots stay in trash item ${wanted.name}`;
-      return { ...plan(), notes: [...(isLeft ? [note] : []), ...draft.notes] };
+      const disks = [...draft.volumes, ...draft.instances];
+      for (const planned of disks)
+        await check(job, items.get(planned.original.metadata.uid ?? '') ?? root, planned, cluster);
+      for (const { item } of [...disks, ...draft.images])
+        if (item !== undefined && !measured.has(item.uid))
+          measured.set(item.uid, await measure(job, await open(item.uid)));
+      return { ...plan(), notes: [...companions.notes, ...draft.notes] };
     },
-    fill: async (image, { metadataBytes = 0 }) => uploadDisk(job.user, image, metadataBytes, await open()),
+    fill: async (image, { uid, metadataBytes = 0 }) =>
+      uploadDisk(job.user, image, metadataBytes, await open(uid)),
     async handOver(planned) {
-      if (isHandedOver) await handOverDisk(job, item, planned);
-      return isHandedOver;
-    },
-    async finish({ own }) {
-      if (isHandedOver) await remove(own, trashItems, item);
+      if (planned.trashItem !== undefined) await handOverDisk(job, planned.trashItem, planned);
+      return planned.trashItem !== undefined;
     },
   };
+}
+
+/** Git or a set may have recreated the instance just now. If it gets no disk, the plan says so. */
+async function awaitFirstDisk({ own, restore: { spec } }: Job, { spec: { of } }: TrashItem): Promise<void> {
+  const existing =
+    of.kind === 'Instance' && spec.overwrite === true
+      ? await read(own, instances, spec.to?.name ?? of.name)
+      : undefined;
+  const isSettled = ({ status }: Instance): boolean =>
+    status?.imageDigest !== undefined || findCondition(status, 'Placed')?.status === 'False';
+  if (existing !== undefined)
+    await waitUntil(own, instances, existing, isSettled, placementMs).catch(() => undefined);
+}
+
+async function check(job: Job, item: TrashItem, planned: PlannedDisk, cluster: ClusterFacts): Promise<void> {
+  const { existing, trashItem } = planned;
+  checkMembers(item, planned.member, cluster);
+  if (trashItem !== undefined) await checkSnapshots(job, item, planned, cluster);
+  // The controller swaps with its own permissions.
+  if (existing !== undefined) await patch(job.user, findResource(existing), existing, {}, true);
+  if (hasFeature(cluster, 'trashSwaps')) await reserveItem(job, item);
 }
 
 function checkMembers({ spec }: TrashItem, target: string | undefined, cluster: ClusterFacts): void {

@@ -1,11 +1,13 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
+import { findProcessesOf, sendSignal, waitUntilGone } from '../../../scripts/lab/processes.ts';
 import { systemClock as clock } from '../../../src/base/clock.ts';
 import { silentLogger } from '../../../src/base/logger.ts';
 import { createCommandBroker } from '../../../src/hostagent/exec/command-broker.ts';
 import { createHost, type Host } from '../../../src/hostagent/host.ts';
 import type { PoolRef, PoolSettings, StorageStep } from '../../../src/hostagent/storage/driver.ts';
+import type { PowerCutWorld } from '../contracts/power-cut-contract.ts';
 import { testUsers } from './ceph-users.ts';
 import { startCeph } from './ceph.ts';
 import { createTestHost, eventually } from '../host/test-host.ts';
@@ -109,5 +111,17 @@ export function useCephHosts(driverName: 'ceph' | 'cephfs', name: string = drive
     });
   }
 
-  return { open, describeKilled, describePool };
+  /** The member loses its clients, with all that they have not sent. */
+  function describeCut(): PowerCutWorld {
+    const world = describePool('power')();
+    const cutPower = async () => {
+      for (const client of await findProcessesOf(world.test.dataDir)) {
+        await sendSignal(client, 'SIGKILL');
+        await waitUntilGone(client, 5_000);
+      }
+    };
+    return { ...world, commands: open().commands, cutPower };
+  }
+
+  return { open, describeCut, describeKilled, describePool };
 }

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
 import { existsSync, mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { isHostError } from '../../../src/hostagent/exec/host-error.ts';
@@ -240,6 +241,43 @@ export function describeStorageDriver(name: string, open: () => StorageWorld): v
       );
       await assertHolds(to, 'before');
       await apply({ action: 'renameVolume', volume: to, to: web });
+    });
+
+    it('swaps two volumes by renaming, and leaves the snapshots with the name', async () => {
+      const [item, former] = ['default_web_2', 'default_web_3'];
+      // CephFS keeps snapshots inside their volume, so a swap is not used there.
+      const leavesSnapshots = open().driver.name !== 'cephfs';
+      await apply(createVolume(item));
+      await write(item, 'other');
+      const away = { action: 'renameVolume', volume: web, to: former, leavesSnapshots } as const;
+      await apply(away, away, { action: 'renameVolume', volume: item, to: web });
+      await assertHolds(web, 'other');
+      await assertHolds(former, 'before');
+      await apply(deleteVolume(former));
+      if (!leavesSnapshots) return;
+      const owner = statSync(await find(web, '..')).uid;
+      await apply({ action: 'restoreSnapshot', volume: web, snapshot: 'first' });
+      await assertHolds(web, 'before');
+      assert.equal(statSync(await find(web, '..')).uid, owner);
+    });
+
+    it('measures a volume, and reports when the space of its deletion is released', async () => {
+      const { driver, pool } = open();
+      const [large, bytes] = ['default_large_1', 24 * 1024 ** 2];
+      const readUsed = async () => (
+        await apply({ action: 'releaseSpace' }),
+        (await driver.measure(pool, signal)).usedBytes
+      );
+      await apply(createVolume(large, { kind: 'nothing' }));
+      writeFileSync(await find(large, 'data'), randomBytes(bytes), { flush: true });
+      await apply({ action: 'detachVolume', name: large });
+      const before = await readUsed();
+      assert((await driver.measureVolume(pool, large, signal)) > 0.9 * bytes);
+      await apply(deleteVolume(large));
+      const freed = before - (await readUsed());
+      // Such a pool shares its file system with other tests.
+      const isAlone = isReal() && driver.name !== 'dir' && !pool.source.endsWith('.disks');
+      assert(!isAlone || freed > 0.8 * bytes, `only ${freed} bytes were released`);
     });
 
     it('deletes a snapshot, and once only', async () => {

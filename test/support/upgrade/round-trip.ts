@@ -61,7 +61,6 @@ export function testRoundTrip({ name, subnet, isWhole }: RoundTripOptions): void
     name,
     subnet,
     members: 3,
-    hasTrash: true,
     prepare: applyImage,
     runtime: (member) => ({ program: releaseOf(member.name).musterd }),
   });

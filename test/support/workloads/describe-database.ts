@@ -27,7 +27,7 @@ export function describeDatabase(driver: 'btrfs' | 'dir', subnet: number): void 
     let lxd: OldDaemon | undefined;
     after(() => lxd?.stop());
     const open = useLinkedClusters({
-      a: { name: `d${driver}a`, subnet, members: 3, hasTrash: true, prepare },
+      a: { name: `d${driver}a`, subnet, members: 3, prepare },
       b: { name: `d${driver}b`, subnet: subnet + 1, members: 1, prepare },
     });
     const cluster = () => open().a;

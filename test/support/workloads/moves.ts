@@ -2,7 +2,14 @@ import assert from 'node:assert/strict';
 import path from 'node:path';
 import { isTrue } from '../../../src/api/conditions.ts';
 import type { Instance } from '../../../src/api/generated/instance.ts';
-import { instances, members, snapshots, storageVolumes } from '../../../src/api/generated/resources.ts';
+import {
+  instances,
+  members,
+  snapshots,
+  storageVolumes,
+  trashItems,
+} from '../../../src/api/generated/resources.ts';
+import { isStrayItem, readTrashDisk } from '../../../src/api/storage/trash.ts';
 import type { TestCluster } from '../cluster.ts';
 import { eventually } from '../eventually.ts';
 import { applyImage, buildInstance, waitUntilReady } from './instances.ts';
@@ -53,10 +60,14 @@ export async function findTraces(cluster: TestCluster, name: string): Promise<re
     'pools/fast/instances',
   ];
   const found: string[] = [];
+  const inTrash = (await cluster.list(trashItems)).filter((item) => !isStrayItem(item)).map(readTrashDisk);
   for (const member of await cluster.lab.listMembers()) {
     for (const directory of directories) {
       const entries = await listDirectory(path.join(member.dataDirectory, directory));
-      const own = entries.filter((entry) => new RegExp(`default_${name}(_|$)`).test(entry));
+      const own = entries.filter(
+        (entry) =>
+          new RegExp(`default_${name}(_|$)`).test(entry) && !inTrash.some((disk) => entry.includes(disk)),
+      );
       found.push(...own.map((entry) => `${member.name}/${directory}/${entry}`));
     }
   }

@@ -29,6 +29,28 @@ const harmless: Readonly<Record<string, string>> = {
       ...['TrashItem.spec.snapshots.*', 'RestorePoint.spec.items.*'],
     ].map((owner) => [`${owner}.capture`, 'it only describes a copy']),
   ),
+  ...Object.fromEntries(
+    [
+      'TrashItem.spec.inUseSince',
+      'TrashItem.spec.group',
+      'TrashItem.status.usedBytes',
+      'Instance.status.diskSince',
+      'StorageVolume.status.diskSince',
+      'StoragePool.status.members.*.shortOfSpace',
+    ].map((field) => [field, 'it only describes a disk or a pool']),
+  ),
+  ...Object.fromEntries(
+    [
+      'TrashItem.status.reservedBy',
+      'TrashItem.status.spaceNeeded',
+      'BackupRestore.status.restored.*.swap',
+      'Member.status.strays.*.inTrash',
+      'Member.status.strayVolumes.*.inTrash',
+    ].map((field) => [field, 'it is written only from level 6 on']),
+  ),
+  'Operation.spec.trashItem.withVolumes': 'the previous release says which volumes it has left as they are',
+  'BackupRestore.spec.trashItem.withVolumes':
+    'the previous release says which volumes it has left as they are',
   'Member.status.shutdown.armedLinks': 'it only adds a warning',
   'Instance.status.standby.copy.shutdown': 'the previous release treats the copy like any other',
   'Instance.status.standby.next.shutdown': 'the previous release treats the copy like any other',

@@ -1,43 +1,87 @@
 import { ArchiveRestore } from 'lucide';
 
+import { ignoreReasons } from '../../../src/api/api-error.ts';
+import type { Instance } from '../../../src/api/generated/instance.ts';
+import type { Operation } from '../../../src/api/generated/operation.ts';
 import { operations, trashItems } from '../../../src/api/generated/resources.ts';
+import type { StorageVolume } from '../../../src/api/generated/storage-volume.ts';
 import type { TrashItem } from '../../../src/api/generated/trash-item.ts';
 import { systemNamespace } from '../../../src/api/names.ts';
 import { buildBackupOperation } from '../../../src/api/operation.ts';
 import { snapshotSources } from '../../../src/api/storage/snapshot-source.ts';
+import { readUseMs } from '../../../src/api/storage/trash.ts';
 import { openObject } from '../../api/address.ts';
+import { nameClearly } from '../../api/namespace.ts';
 import { listNames } from '../../api/objects.ts';
-import { formatSize, spellOut } from '../../model/words.ts';
+import { readObject } from '../../api/read.ts';
+import { formatSize, spellOut, formatSpan } from '../../model/words.ts';
+import { toCreate, type Write } from '../../model/writes.ts';
 import { checkNewName } from '../../objects/check-name.ts';
 import { fieldColumn, timeColumn } from '../../objects/columns.tsx';
-import { create } from '../../objects/commit.tsx';
+import { create, askToWrite, commit } from '../../objects/commit.tsx';
 import type { View } from '../../objects/view.ts';
 import { ask } from '../../widgets/ask.tsx';
 import { Ago, Card, Facts } from '../../widgets/parts.tsx';
 
-function askToRestore({ metadata, spec: { of, reason } }: TrashItem): void {
+function toRestore(
+  { metadata, spec: { of } }: TrashItem,
+  name: string,
+  existing?: Instance | StorageVolume,
+): Write<Operation> {
+  const trashItem = {
+    name: metadata.name,
+    // The item of a deleted namespace is kept in the system namespace.
+    namespace: metadata.namespace === of.namespace ? undefined : systemNamespace,
+    withVolumes: of.kind === 'Instance' || undefined,
+  } as const;
+  const request = {
+    of: { kind: of.kind, name: of.name },
+    trashItem,
+    to: name === of.name ? undefined : { name },
+    overwrite: existing && true,
+  };
+  return toCreate(operations, buildBackupOperation(of.namespace, request, existing));
+}
+
+function askToRestore(item: TrashItem): void {
+  const { of, reason } = item.spec;
   const isTaken = reason !== 'Deleted' || listNames(snapshotSources[of.kind], of.namespace).includes(of.name);
   ask({
     title: `Restore ${of.name} from the trash`,
-    text: `Creates ${of.kind === 'Instance' ? 'an instance' : 'a volume'} in namespace ${of.namespace}, with the erased disk and its snapshots.`,
+    text: `Creates ${of.kind === 'Instance' ? 'an instance' : 'a volume'} in namespace ${of.namespace}, with the erased disks and their snapshots.`,
     prompts: [{ name: 'name', label: 'Name', initial: isTaken ? `${of.name}-restored` : of.name }],
     confirm: 'Restore',
     async run({ values: { name } }) {
       checkNewName(snapshotSources[of.kind], of.namespace, name);
-      // The item of a deleted namespace is kept in the system namespace.
-      const trashItem = {
-        name: metadata.name,
-        namespace: metadata.namespace === of.namespace ? undefined : systemNamespace,
-      } as const;
-      const request = {
-        of: { kind: of.kind, name: of.name },
-        trashItem,
-        to: name === of.name ? undefined : { name },
-      };
-      const operation = buildBackupOperation(of.namespace, request, undefined);
-      openObject(operations, await create(operations, operation, { verb: 'Restore', subject: name }));
+      openObject(operations, await commit(toRestore(item, name), { verb: 'Restore', subject: name }));
     },
   });
+}
+
+async function askToSwap(item: TrashItem): Promise<void> {
+  const { of } = item.spec;
+  const existing = await readObject<Instance | StorageVolume>(snapshotSources[of.kind], of).catch(
+    ignoreReasons('NotFound'),
+  );
+  if (existing === undefined) return askToRestore(item);
+  const write = toRestore(item, of.name, existing);
+  const stopped =
+    of.kind === 'Instance'
+      ? 'The instance restarts with the erased disk and volumes.'
+      : 'The instances that use the volume restart with its erased content.';
+  askToWrite({
+    writes: [write],
+    title: `Swap ${nameClearly(of)} with ${item.metadata.name}?`,
+    text: `${stopped} The current data goes to the trash, so this can be undone.`,
+    mustBe: nameClearly(of),
+    confirm: 'Swap',
+    isDanger: true,
+    run: async (intent) => openObject(operations, await commit(write, intent)),
+  });
+}
+
+function drawExpiry({ spec }: Pick<TrashItem, 'spec'>) {
+  return spec.reason === 'Stray' ? 'Never' : <Ago at={spec.expiresAt} />;
 }
 
 export const trashView: View<TrashItem> = {
@@ -49,7 +93,9 @@ export const trashView: View<TrashItem> = {
     fieldColumn('Of', 'spec.of.name', { width: 10 }),
     { key: 'reason', title: 'Reason', width: 9, text: ({ spec }) => spellOut(spec.reason) },
     timeColumn('Erased', 'spec.erasedAt'),
-    timeColumn('Expires', 'spec.expiresAt'),
+    { ...timeColumn('Expires', 'spec.expiresAt'), draw: drawExpiry },
+    { key: 'size', title: 'Size', width: 6, text: ({ status }) => formatSize(status?.usedBytes) },
+    { key: 'use', title: 'In use for', width: 7, text: (item) => formatSpan(readUseMs(item)) },
   ],
   actions: [
     {
@@ -59,8 +105,15 @@ export const trashView: View<TrashItem> = {
       right: { verb: 'create', resource: operations },
       run: ([item]) => askToRestore(item),
     },
+    {
+      label: 'Swap',
+      icon: ArchiveRestore,
+      isProminent: true,
+      right: { verb: 'create', resource: operations },
+      run: ([item]) => askToSwap(item),
+    },
   ],
-  drawCards: ({ spec }) => (
+  drawCards: ({ spec, status }) => (
     <Card title="Erased disk">
       <Facts
         facts={[
@@ -68,8 +121,9 @@ export const trashView: View<TrashItem> = {
           ['Reason', spellOut(spec.reason)],
           ['Erased by', spec.erasedBy],
           ['Erased', <Ago at={spec.erasedAt} />],
-          ['Expires', <Ago at={spec.expiresAt} />],
-          ['Size', formatSize(spec.sizeBytes)],
+          ['Expires', drawExpiry({ spec })],
+          ['Size', formatSize(status?.usedBytes)],
+          ['Size limit', formatSize(spec.sizeBytes)],
           ['Pool', spec.member === undefined ? spec.pool : `${spec.pool} on ${spec.member}`],
           ['Snapshots', spec.snapshots?.map(({ name }) => name).join(', ')],
         ]}

@@ -8,6 +8,7 @@ import type { IdBook } from '../../storage/id-book.ts';
 import { locatePool, type LocatedPool, type StorageDrivers } from '../../storage/locate-pool.ts';
 import { explainMissing, listTraces, planVolumeRemoval } from '../../storage/plan.ts';
 import type { PoolRecord } from '../../storage/pool-agent.ts';
+import { type SpaceNeed, findSpaceNeed } from '../../storage/shortage.ts';
 import {
   aboutSnapshot,
   endTransfer,
@@ -33,6 +34,8 @@ export interface InstanceDisksDeps {
   readonly isLockStale?: (volume: string, signal: AbortSignal) => Promise<boolean>;
   /** Whether the volume belongs to a TrashItem. */
   readonly isInTrash?: (volume: string, pool: string) => boolean;
+  /** Frees space in the pool for a disk that did not fit. Returns false if it cannot. */
+  readonly reclaim?: (pool: string, need: SpaceNeed, signal: AbortSignal) => Promise<boolean>;
   /** False while the cluster has members of a release that does not know raw disks. */
   readonly allowsRawDisks?: () => boolean;
   /** Called when a job of this volume has ended. */
@@ -57,6 +60,7 @@ export function createInstanceDisks({
   isLockStale,
   isInTrash = () => false,
   allowsRawDisks = () => true,
+  reclaim,
   onEnd,
   onTrouble,
   endUsers,
@@ -155,6 +159,20 @@ export function createInstanceDisks({
     await driver.apply(pool, step, signal);
   }
 
+  /** Repeats work that finds the pool full, for as long as the trash gives up space. */
+  async function withSpace(
+    place: LocatedPool,
+    sizeBytes: number | undefined,
+    signal: AbortSignal,
+    work: () => Promise<void>,
+  ): Promise<void> {
+    await work().catch(async (error: unknown) => {
+      const need = findSpaceNeed(place, error, sizeBytes);
+      if (need === undefined || (await reclaim?.(place.pool.name, need, signal)) !== true) throw error;
+      await withSpace(place, sizeBytes, signal, work);
+    });
+  }
+
   async function removeCopy(pool: string, volume: string, signal: AbortSignal): Promise<void> {
     // Keeps the volume's ID range allocated: a driver releases it with the volume, but the copy in the
     // other pool has the same IDs.
@@ -209,17 +227,23 @@ export function createInstanceDisks({
         const origin = await findOrigin(pool, from);
         if (origin.kind === 'remote') {
           if ((await find(pool, volume, signal)) === undefined)
-            await copyRemote(place, { ...shape, volume, open: origin.open }, signal, report);
+            await withSpace(place, shape.sizeBytes, signal, () =>
+              copyRemote(place, { ...shape, volume, open: origin.open }, signal, report),
+            );
           return;
         }
         const wanted = { name: volume, from: origin, ...shape };
-        await place.driver.apply(place.pool, { action: 'createVolume', volume: wanted }, signal, report);
+        await withSpace(place, shape.sizeBytes, signal, () =>
+          place.driver.apply(place.pool, { action: 'createVolume', volume: wanted }, signal, report),
+        );
       });
     },
 
     async receive(pool, reception, signal, report) {
       const place = await requirePlace(pool);
-      await place.driver.receive(place.pool, withLayout(reception), signal, report);
+      await withSpace(place, reception.sizeBytes, signal, () =>
+        place.driver.receive(place.pool, withLayout(reception), signal, report),
+      );
     },
 
     copyToPool(volume, { from, to, ...size }, { after, ...request }) {
@@ -280,12 +304,13 @@ export function createInstanceDisks({
     hasSnapshot: async (pool, { volume, snapshot }, signal) =>
       (await listSnapshots(pool, volume, signal)).includes(snapshot),
 
-    changeSnapshot(pool, step, { after, around = (work) => work(), ...request }) {
+    changeSnapshot(pool, step, { after, around = (work) => work(), sizeBytes, ...request }) {
       const isReplacement = step.action === 'restoreSnapshot' || step.action === 'rebuildVolume';
       if (isReplacement && !jobs.isBusy(step.volume)) replacements.set(step.volume, request.doing);
       return jobs.ensure({ on: step.volume, ...request }, async (report, signal) => {
         const place = await requirePlace(pool);
-        await around(() => place.driver.apply(place.pool, step, signal, report), signal);
+        const work = (): Promise<void> => place.driver.apply(place.pool, step, signal, report);
+        await around(isReplacement ? () => withSpace(place, sizeBytes, signal, work) : work, signal);
         await after?.();
       });
     },
@@ -330,6 +355,13 @@ export function createInstanceDisks({
       const { driver, pool } = await requirePlace(name);
       return driver.measure(pool, signal);
     },
+
+    async measureVolume(name, volume, signal) {
+      const { driver, pool } = await requirePlace(name);
+      return driver.measureVolume(pool, volume, signal);
+    },
+
+    releaseSpace: (pool, signal) => apply(pool, { action: 'releaseSpace' }, signal),
 
     isShared: async (pool) => isSharedDriver((await records.get(pool))?.driver ?? 'dir'),
 

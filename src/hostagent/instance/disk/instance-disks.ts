@@ -68,6 +68,10 @@ export interface InstanceDisks {
   /** Returns the reachable pool that has the volume. */
   locate(volume: string, signal: AbortSignal): Promise<string | undefined>;
   measure(pool: string, signal: AbortSignal): Promise<PoolUsage>;
+  /** See `StorageDriver.measureVolume`. */
+  measureVolume(pool: string, volume: string, signal: AbortSignal): Promise<number>;
+  /** Waits until `measure` shows the space of earlier deletions. */
+  releaseSpace(pool: string, signal: AbortSignal): Promise<void>;
   isShared(pool: string): Promise<boolean>;
   /** Whether this host has created the pool, even if it is now missing. */
   isPoolMade(pool: string): Promise<boolean>;
@@ -122,6 +126,8 @@ interface PoolCopy extends Pick<Reception, 'disk' | 'isLimited' | 'sizeBytes'> {
 export interface SnapshotRequest extends Omit<JobRequest, 'on'> {
   /** Runs after the work as part of the same job, so it is complete when the job has ended. */
   readonly after?: () => Promise<void>;
+  /** The size of the disk that the step creates, if it has one. */
+  readonly sizeBytes?: number | undefined;
   /** Wraps the work with setup and cleanup. */
   readonly around?: (work: () => Promise<void>, signal: AbortSignal) => Promise<void>;
 }

@@ -4,7 +4,7 @@ import type { DiskRecord } from '../instance-records.ts';
 import type { Blocked, InstanceParts } from '../spec/resolve-instance.ts';
 import type { InstanceDisks } from './instance-disks.ts';
 import { killFor, type RestoreDeps } from './restore-disk.ts';
-import { explicitSizeOf } from './root-size.ts';
+import { explicitSizeOf, rootSizeOf } from './root-size.ts';
 import { readDiskRequests } from '../../../api/storage/disk-requests.ts';
 
 interface RebuildDeps extends RestoreDeps {
@@ -70,6 +70,7 @@ export async function rebuildDisk(
     { action: 'rebuildVolume', volume, from, keepAs: keeping.keepAs },
     {
       doing,
+      sizeBytes: rootSizeOf(parts),
       wake: () => wake(hostName),
       async after() {
         await keeping.record();

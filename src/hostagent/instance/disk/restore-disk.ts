@@ -81,6 +81,7 @@ export async function restoreDisk(
     { action: 'restoreSnapshot', ...place, keepAs: keeping.keepAs },
     {
       doing,
+      sizeBytes,
       wake: () => {
         wake(hostName);
       },

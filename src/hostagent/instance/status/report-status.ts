@@ -7,7 +7,7 @@ import { formatHeldAddress } from '../../../api/instance/is-address-refused.ts';
 import { arrivingReason, cannotMoveReason, isHandedOver } from '../../../api/placement/move.ts';
 import { recheckStalledMs, servingCondition } from '../../../api/report-condition.ts';
 import { isSameMessage } from '../../../api/shown-text.ts';
-import { awaitsStart, reportReplacement } from '../../../api/storage/disk-requests.ts';
+import { awaitsStart, reportReplacement, dateReplacement } from '../../../api/storage/disk-requests.ts';
 import { describeError } from '../../../base/describe-error.ts';
 import { say } from '../../agent-tools.ts';
 import type { DeviceDrivers } from '../../device/attach-device.ts';
@@ -97,6 +97,7 @@ export async function reportStatus(
     status.rawDisk = await describeRawDisk(pass.rootfs);
   const waiting = facts.prepared.isStalled === true ? 'Blocked' : 'Waiting';
   reportReplacement(stored, status, pass.disk, pass.progress === undefined ? waiting : 'Started');
+  dateReplacement(stored, status, deps.clock.now());
   say(draft, status, 'Prepared', facts.prepared, clock.now());
   say(draft, status, 'Running', report.running, clock.now());
   // `Serving` needs the feature level, because a member of an earlier release would leave it stale after the instance

@@ -1,5 +1,6 @@
 import type { Instance } from '../../../api/generated/instance.ts';
 import type { MemberStatusStray } from '../../../api/generated/member.ts';
+import type { StorageVolume } from '../../../api/generated/storage-volume.ts';
 
 export interface StrayFacts {
   /** Absent if no record on this host has the instance's UID. */
@@ -22,7 +23,7 @@ export interface StrayVerdict {
  */
 export function evaluateStray(
   { uid, isDeleted, isDiscarded }: StrayFacts,
-  current: Instance | undefined,
+  current: Instance | StorageVolume | undefined,
 ): StrayVerdict {
   const isSame = current !== undefined && current.metadata.uid === uid;
   // An instance that is not placed anywhere yet may keep running, because this is its only copy.

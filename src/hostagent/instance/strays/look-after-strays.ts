@@ -6,7 +6,7 @@ import type { WorkResult } from '../../../runtime/work-queue.ts';
 import { listDiscards } from '../../../api/healing/strays.ts';
 import { evaluateCopy } from '../../move/evaluate-copy.ts';
 import { mayBeTwin } from '../../move/may-be-twin.ts';
-import { removeCopy, type RemoveCopyDeps } from '../../move/spare-disk.ts';
+import { removeCopy } from '../../move/spare-disk.ts';
 import { isForsaken } from '../../storage/shared/find-orphans.ts';
 import type { InstanceObservation } from '../driver.ts';
 import type { RemovalScope } from '../disk/instance-disks.ts';
@@ -19,8 +19,9 @@ import { ownsContainer } from './owns-container.ts';
 import { planRemoval } from '../plan.ts';
 import { removeFromHost } from '../remove-instance.ts';
 import type { StrayList } from './stray-list.ts';
+import { type TrashStrayDeps, findDisplacement, trashStray } from './trash-stray.ts';
 
-export type StrayDeps = RemoveCopyDeps & Uses<'logger'> & Watches<'members'> & { readonly strays: StrayList };
+export type StrayDeps = TrashStrayDeps & Uses<'logger'> & Watches<'members'> & { readonly strays: StrayList };
 
 // The API may briefly be ahead of the cache.
 const cacheRecheckMs = 500;
@@ -65,24 +66,58 @@ export async function lookAfterStrays(
   const kept: MemberStatusStray[] = [];
   const waits: number[] = [];
   for (const found of await findStrays(deps, hostName, placedId, signal)) {
-    const facts = factsOf(deps, found);
-    const stray = { ...found, isForAll: facts.isEnded && found.id !== currentId };
-    const copy =
-      typeof stray.record === 'object' ? evaluateCopy(stray.record, current, deps.memberName) : undefined;
-    if (copy !== undefined) {
-      const waitMs = copy === 'remove' ? await remove(deps, hostName, stray, signal) : runningRecheckMs;
-      if (waitMs !== undefined) waits.push(waitMs);
-      continue;
-    }
-    const verdict = evaluateStray(facts, current);
-    const waitMs = await carryOut(deps, hostName, stray, verdict, signal);
+    const { reason, waitMs } = await settle(
+      deps,
+      { hostName, found, current, isCurrent: found.id === currentId },
+      signal,
+    );
     if (waitMs !== undefined) waits.push(waitMs);
     // Keep the stray in the Member's status until it is fully removed: dropping it also drops the user's discard annotation.
-    if (verdict.fate !== 'remove' || waitMs !== undefined)
-      kept.push(describeStray(hostName, stray, verdict.reason));
+    if (reason !== undefined && waitMs !== undefined) kept.push(describeStray(hostName, found, reason));
   }
   deps.strays.set(hostName, kept);
   return waits.length === 0 ? undefined : Math.min(...waits);
+}
+
+interface Situation {
+  readonly hostName: string;
+  readonly found: Stray;
+  readonly current: Instance | undefined;
+  readonly isCurrent: boolean;
+}
+
+/** Returns the delay until the next check while something is left, and its reason if that is to be reported. */
+async function settle(
+  deps: StrayDeps,
+  { hostName, found, current, isCurrent }: Situation,
+  signal: AbortSignal,
+): Promise<{ readonly reason?: MemberStatusStray['reason']; readonly waitMs: number | undefined }> {
+  const facts = factsOf(deps, found);
+  const stray = { ...found, isForAll: facts.isEnded && !isCurrent };
+  const record = typeof found.record === 'object' ? found.record : undefined;
+  const copy = record && evaluateCopy(record, current, deps.memberName);
+  if (copy === 'keep') return { waitMs: runningRecheckMs };
+  const verdict = evaluateStray(facts, current);
+  const { fate, reason } = verdict;
+  const how = record && fate !== 'remove' ? await findDisplacement(deps, record, current) : undefined;
+  if (record !== undefined && how !== undefined) {
+    const isStopped = (found.observed?.state ?? 'Stopped') === 'Stopped';
+    if (isStopped || copy === 'remove') {
+      try {
+        // A disk that is renamed is reported only under its new name.
+        return {
+          ...(how.renameBy === undefined && { reason }),
+          waitMs: await trashStray(deps, { record, current, how }, signal),
+        };
+      } catch (error) {
+        signal.throwIfAborted();
+        deps.logger.warn({ instance: found.id, err: error }, 'cannot move a stray to the trash yet');
+        return { reason, waitMs: runningRecheckMs };
+      }
+    }
+  }
+  if (copy === 'remove') return { waitMs: await remove(deps, hostName, stray, signal) };
+  return { reason, waitMs: await carryOut(deps, hostName, stray, verdict, signal) };
 }
 
 interface Stray extends Partial<RemovalScope> {
@@ -187,7 +222,7 @@ async function stopHere(
     logger.warn({ instance: observed.name }, 'stopping an instance that is placed on another member');
   }
   for (const step of steps) await driver.apply(step, signal);
-  return wait?.ms;
+  return wait?.ms ?? cacheRecheckMs;
 }
 
 function describeStray(

@@ -1,3 +1,4 @@
+import type { DiskUsage } from '../disk-usage.ts';
 import type { Freshness, PoolRef, PoolUsage, StorageStep } from '../driver.ts';
 
 /**
@@ -13,6 +14,9 @@ export interface BlockDevices {
   /** Called in every reconcile of every instance, so it must be cheap. By default the listing is current, not cached. */
   list(pool: PoolRef, signal: AbortSignal, freshness?: Freshness): Promise<DiskListing>;
   measure(pool: PoolRef, signal: AbortSignal): Promise<PoolUsage>;
+  measureDisk(pool: PoolRef, disk: Disk, signal: AbortSignal): Promise<DiskUsage>;
+  /** Whether the space of removed disks is still being freed. Absent if the backend does not say. */
+  isFreeing?(pool: PoolRef, signal: AbortSignal): Promise<boolean>;
   /** Applies a step to the whole pool. Callers unmap all disks before `closePool`, and remove them before `deletePool`. */
   apply(pool: PoolRef, step: PoolStep, signal: AbortSignal): Promise<void>;
   /** False if new disks may hold old data instead of zeros. A VM's disk is then a file instead of a device. Default true. */

@@ -1,4 +1,5 @@
 import { parseBytes, humanizeBytes } from '../../../api/formats/quantity.ts';
+import { stallTimeoutMs } from '../../exec/command.ts';
 import { HostError, isHostError } from '../../exec/host-error.ts';
 import type { PoolRef } from '../driver.ts';
 import type { DiskStreams } from '../mounted/disk-streams.ts';
@@ -16,7 +17,6 @@ const leastBytes = 4 * stepBytes; // leaves space for a journal
 const hugeBytes = 1024 ** 4;
 const blockBytes = 4096;
 const mountMs = 2 * 60_000;
-const resizeMs = 30 * 60_000;
 const gently = { isTakeover: false };
 
 // A small file system is laid out like a large one, because it may grow. Inode tables are never zeroed: in a
@@ -119,7 +119,7 @@ function createSizes(files: PoolFiles, devices: BlockDevices): FixedSizes {
     async grow(pool, disk, sizeBytes, signal) {
       const { args } = await mapWithSpace(pool, disk, sizeBytes, signal);
       try {
-        await files.run('resize2fs', ['--', ...args], signal, resizeMs);
+        await files.run('resize2fs', ['--', ...args], signal, stallTimeoutMs);
         return true;
       } catch (error) {
         if (complaintOf(error).includes('Permission denied to resize')) return false;
@@ -129,7 +129,7 @@ function createSizes(files: PoolFiles, devices: BlockDevices): FixedSizes {
     async resize(pool, disk, sizeBytes, signal) {
       const { args, hadBytes } = await mapWithSpace(pool, disk, sizeBytes, signal);
       await files
-        .run('sh', ['-c', resizeScript, 'resize', ...args], signal, resizeMs)
+        .run('sh', ['-c', resizeScript, 'resize', ...args], signal, stallTimeoutMs)
         .catch((error: unknown) => {
           const [, least] = /smaller than minimum \((\d+)\)/.exec(complaintOf(error)) ?? [];
           if (least === undefined) throw error;

@@ -1,10 +1,12 @@
 import { basename, dirname, join } from 'node:path';
+import { stallTimeoutMs } from '../../exec/command.ts';
 import { isHostError } from '../../exec/host-error.ts';
 import { diskProgram } from '../disk-program.ts';
 import type { PoolRef, StorageDriver } from '../driver.ts';
 import type { PoolFiles } from '../pool-files.ts';
 import { receiveTree } from '../../transfer/receive-tree.ts';
 import { sendTree } from '../../transfer/send-tree.ts';
+import { waitForRelease } from '../release-space.ts';
 import { createTreeDriver } from '../tree-driver.ts';
 import type { TreeDriverDeps, Trees } from '../content/trees.ts';
 import { lieOn } from '../pool-ground.ts';
@@ -15,9 +17,6 @@ export interface BtrfsDriverDeps extends Omit<TreeDriverDeps, 'trees'> {
   /** Holds the mount points of pools on a disk or in a file. */
   readonly directory: string;
 }
-
-// Removal is slow if there are many snapshots with much shared data.
-const removalMs = 10 * 60_000;
 
 // A container's root may create nested subvolumes, which must be deleted first. A read-only subvolume blocks the
 // deletion of those inside it, and btrfs, unlike rm, rejects paths over 4096 bytes. find ignores the exit codes
@@ -43,6 +42,12 @@ btrfs qgroup show -- "$1" >/dev/null 2>&1 || {
 }
 exec btrfs qgroup limit "$2" "$1"
 `;
+
+// The commit wakes the cleaner, which otherwise sleeps for 30 s. Its work shows after the next commit.
+const freeingScript = 'btrfs -q filesystem sync "$1"; btrfs subvolume list -d "$1"';
+
+// btrfs fails on very long paths, which must not keep a disk from being measured.
+const usageScript = 'btrfs filesystem du -s --raw -- "$1" 2>/dev/null || :';
 
 /**
  * Volumes are subvolumes, so copies are instant and share their data. Files are stored with the IDs that the
@@ -75,6 +80,7 @@ export function createBtrfsDriver(deps: BtrfsDriverDeps): StorageDriver {
       if (usage.health?.faults?.[0] !== undefined) await drop(pool, signal);
       return usage;
     },
+    measureVolume: (pool, ...rest) => volumes.measureVolume(mounted(pool), ...rest),
     grow: (pool, sizeBytes, signal) => disks.grow(pool, mounted(pool).source, sizeBytes, signal),
     pack: (pool, ...rest) => volumes.pack(mounted(pool), ...rest),
     send: (pool, sending, signal) => sendTree(tools, mounted(pool), sending, signal),
@@ -86,6 +92,12 @@ export function createBtrfsDriver(deps: BtrfsDriverDeps): StorageDriver {
       if (step.action === 'openPool' || step.action === 'deletePool') {
         await disks.mount(pool, place.source, signal);
       }
+      if (step.action === 'releaseSpace') {
+        const isFreeing = async (): Promise<boolean> =>
+          (await files.run('sh', ['-ec', freeingScript, 'freeing', place.source], signal, stallTimeoutMs)) !==
+          '';
+        await waitForRelease({ ...deps, measure: () => volumes.measure(place, signal), isFreeing }, signal);
+      }
       await orDrop(pool, volumes.apply(place, step, signal, report), signal);
       if (step.action === 'deletePool') await disks.remove(pool, place.source, signal);
     },
@@ -95,7 +107,7 @@ export function createBtrfsDriver(deps: BtrfsDriverDeps): StorageDriver {
 function createSubvolumes(files: PoolFiles): Trees {
   async function removeAtOnce(directory: string, signal: AbortSignal): Promise<boolean> {
     try {
-      await files.run(diskProgram, ['delete-subvolume', directory], signal, removalMs);
+      await files.run(diskProgram, ['delete-subvolume', directory], signal, stallTimeoutMs);
       return true;
     } catch (error) {
       if (isHostError(error, 'CommandFailed')) return false;
@@ -112,16 +124,30 @@ function createSubvolumes(files: PoolFiles): Trees {
       if (isForDisk) await files.run('sh', ['-c', noCowScript, 'nocow', directory], signal);
     },
     async copy(from, directory, _own, signal) {
-      await files.run(diskProgram, ['snapshot', from, dirname(directory), basename(directory)], signal);
+      await files.run(
+        diskProgram,
+        ['snapshot', from, dirname(directory), basename(directory)],
+        signal,
+        stallTimeoutMs,
+      );
     },
     async limit(directory, sizeBytes, signal) {
       const size = sizeBytes === undefined ? 'none' : `${sizeBytes}`;
-      await files.run('sh', ['-c', limitScript, 'limit', directory, size], signal, removalMs);
+      await files.run('sh', ['-c', limitScript, 'limit', directory, size], signal, stallTimeoutMs);
+    },
+    async measureOwn(directory, signal) {
+      const table = await files.run('sh', ['-c', usageScript, 'usage', directory], signal, stallTimeoutMs);
+      return Number(/^ *\d+ +(\d+)/m.exec(table)?.[1] ?? Infinity);
     },
     removeAtOnce,
     async remove(directory, signal) {
       if (!(await removeAtOnce(directory, signal)))
-        await files.run('sh', ['-c', removalScript, 'remove', directory, diskProgram], signal, removalMs);
+        await files.run(
+          'sh',
+          ['-c', removalScript, 'remove', directory, diskProgram],
+          signal,
+          stallTimeoutMs,
+        );
     },
   };
 }

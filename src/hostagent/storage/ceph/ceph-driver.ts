@@ -4,11 +4,12 @@ import { tagReceiver } from '../../transfer/volume-transfer.ts';
 import type { BlockDevices, Disk, DiskListing, PoolStep } from '../block/block-devices.ts';
 import { createBlockDriver } from '../block/block-driver.ts';
 import { doomedPrefix, draftPrefix } from '../content/tree-entries.ts';
+import { unshared } from '../disk-usage.ts';
 import type { PoolRef, StorageDriver, PoolUsage } from '../driver.ts';
 import { nameDraft, nameSuccessor, subjectOf } from '../mounted/disk-names.ts';
 import type { MountedTools } from '../mounted/pool-work.ts';
 import { isRawDisk } from '../raw/raw-device.ts';
-import { createCephTools, askJson, type CephTools } from './ceph-tools.ts';
+import { createCephTools, askJson, type CephTools, wholeDiskMs } from './ceph-tools.ts';
 import { createPool, deletePool, listImages } from './osd-pool.ts';
 import {
   cloneImage,
@@ -64,6 +65,11 @@ export function createCephDriver({ mappingsDirectory, ...deps }: CephDriverDeps)
     areClonedAtOnce: () => true,
     list: (pool, signal) => list(on(pool, signal)),
     measure: (pool, signal) => measurePool(on(pool, signal)),
+    async measureDisk(pool, { id }, signal) {
+      const answer = await on(pool, signal).rbd(['du', '--format=json', id], wholeDiskMs);
+      const { images } = JSON.parse(answer) as { images: { used_size: number }[] }; // the format of rbd(8)
+      return unshared(images.reduce((sum, { used_size: bytes }) => sum + bytes, 0));
+    },
     apply: (pool, step, signal) => apply(on(pool, signal), step),
     async create(pool, name, sizeBytes, signal) {
       await createImage(on(pool, signal), describeDisk(name).id, sizeBytes);

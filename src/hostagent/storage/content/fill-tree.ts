@@ -1,5 +1,6 @@
 import { join } from 'node:path';
 import { orAborted } from '../../../base/or-aborted.ts';
+import { stallTimeoutMs } from '../../exec/command.ts';
 import { isHostError } from '../../exec/host-error.ts';
 import { fewestIds, type IdMap } from '../../id-map.ts';
 import type { ReportProgress } from '../../jobs.ts';
@@ -41,6 +42,7 @@ export async function fill(
       await trees.make(draft, signal, isForDisk);
       await files.run('mkdir', ['--', rootfs], signal);
       await files.run('chown', [`${trees.rootOf(own)}:${trees.rootOf(own)}`, '--', rootfs], signal);
+      await files.run('sync', ['--', rootfs, draft], signal, stallTimeoutMs);
       return;
     }
     case 'snapshot':
@@ -111,8 +113,7 @@ async function unpack(
     const needs = await auditTree(deps.files, tree, signal);
     await recreateSubvolumes(deps.sessions, equip(tree, needs, allowance), subvolumes, signal);
   }
-  // Only data and backups are flushed. A system image can be unpacked again, and a flush would slow down each launch.
-  if (image.isData === true || image.isOfOneHost === true) await flushFiles(deps.files, directory, signal);
+  await flushFiles(deps.files, directory, signal);
 }
 
 interface KeptImage {

@@ -22,6 +22,8 @@ export interface Trees {
   copy(from: string, directory: string, ids: IdMap, signal: AbortSignal, replaced?: string): Promise<void>;
   /** Like `copy`, for a backend that does most of the work without pausing the writers. */
   capture?(from: string, directory: string, ids: IdMap, writers: Writers, signal: AbortSignal): Promise<void>;
+  /** Returns the bytes that the tree shares with no other. Absent if trees share nothing. */
+  measureOwn?(directory: string, signal: AbortSignal): Promise<number>;
   /** Succeeds if the directory does not exist. */
   remove(directory: string, signal: AbortSignal): Promise<void>;
   /** Removes the tree atomically, or returns false and removes nothing. */

@@ -1,7 +1,7 @@
 import { basename } from 'node:path';
 import { humanizeBytes } from '../../../api/formats/quantity.ts';
 import { detectDisk, diskHeaderBytes, type DiskFormat } from '../../../api/image/disk-format.ts';
-import type { CommandRunner } from '../../exec/command.ts';
+import { type CommandRunner, stallTimeoutMs } from '../../exec/command.ts';
 import { HostError } from '../../exec/host-error.ts';
 import { inJail, type Jail } from '../../exec/jail.ts';
 import type { ReportProgress } from '../../jobs.ts';
@@ -13,7 +13,6 @@ export const machineDiskFile = 'root.img';
 /** The name of the disk file in a unified image. */
 export const imageDiskFile = 'rootfs.img';
 
-const convertMs = 60 * 60_000;
 const maxMemoryBytes = 1024 ** 3;
 const maxDiskBytes = 2n ** 40n;
 const externalDataFile = 4n;
@@ -30,7 +29,7 @@ export async function unpackDisk(
 ): Promise<void> {
   const source = `/${basename(file)}`;
   const run = (...words: readonly string[]): Promise<string> =>
-    commands.run({ ...inJail(jail, words, [`--show=${file}`]), timeoutMs: convertMs }, signal);
+    commands.run({ ...inJail(jail, words, [`--show=${file}`]), timeoutMs: stallTimeoutMs }, signal);
   const digits = await run('od', '-An', '-v', '-tx1', `-N${diskHeaderBytes}`, source);
   const format = checkDisk(Buffer.from(digits.replaceAll(/\s/g, ''), 'hex'));
   const qemuImg = (verb: string, ...words: readonly string[]): Promise<string> =>

@@ -110,7 +110,7 @@ export async function unpackImage(
     await convert(join(directory, imageDiskFile));
   }
   const removal = ['-exec', 'rm', '-rf', '--one-file-system', '--', '{}', '+'];
-  await files.run('find', [...within, '!', '-name', 'rootfs', ...removal], signal);
+  await files.run('find', [...within, '!', '-name', 'rootfs', ...removal], signal, unpackTimeoutMs);
 }
 
 /**

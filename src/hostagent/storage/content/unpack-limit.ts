@@ -1,5 +1,6 @@
 import { join } from 'node:path';
 import { humanizeBytes } from '../../../api/formats/quantity.ts';
+import { stallTimeoutMs } from '../../exec/command.ts';
 import { HostError, isHostError } from '../../exec/host-error.ts';
 import type { VolumeImage } from '../driver.ts';
 import type { PoolFiles } from '../pool-files.ts';
@@ -32,7 +33,6 @@ export async function unpackWithinLimit(
   await limit(undefined);
 }
 
-const measureMs = 10 * 60_000;
 // The disk of a VM is sparse, so its apparent size counts.
 const measureScript = 'du -sxB1 -- "$0" && find "$0" -maxdepth 1 -name root.img -type f -printf "%s\\n"';
 
@@ -44,7 +44,12 @@ export async function findExcess(
   signal: AbortSignal,
 ): Promise<HostError | undefined> {
   if (maxBytes === undefined) return undefined;
-  const output = await files.run('sh', ['-c', measureScript, join(directory, 'rootfs')], signal, measureMs);
+  const output = await files.run(
+    'sh',
+    ['-c', measureScript, join(directory, 'rootfs')],
+    signal,
+    stallTimeoutMs,
+  );
   const bytes = Math.max(...output.split('\n').map((line) => Number.parseInt(line, 10) || 0));
   return bytes > maxBytes ? exceedsSize(maxBytes, `namely ${humanizeBytes(bytes)}`) : undefined;
 }

@@ -1,4 +1,5 @@
 import { join } from 'node:path';
+import { stallTimeoutMs } from '../../exec/command.ts';
 import { HostError } from '../../exec/host-error.ts';
 import type { StorageDriver, PoolRef } from '../driver.ts';
 import { receiveTree } from '../../transfer/receive-tree.ts';
@@ -14,7 +15,6 @@ interface DirDriverDeps extends Omit<TreeDriverDeps, 'trees'> {
   readonly directory: string;
 }
 
-const removalMs = 10 * 60_000;
 const noQuotas =
   'the file system of this dir pool has no project quotas; mount it (ext4 or XFS) with prjquota, omit the size, use a btrfs pool, or set spec.dir.optionalQuotas of the pool to leave sizes unenforced';
 const noProject =
@@ -79,7 +79,7 @@ function createDirectories(deps: DirDriverDeps, mayLackQuota: (directory: string
     },
     async remove(directory, signal) {
       // File systems that are mounted below the directory are left untouched.
-      await files.run(diskProgram, ['remove', directory], signal, removalMs);
+      await files.run(diskProgram, ['remove', directory], signal, stallTimeoutMs);
     },
   };
 }

@@ -19,6 +19,7 @@ import {
   removeVolume,
   renameVolume,
   requireUnused,
+  measureDisk,
 } from './lvm-volumes.ts';
 import { finishZeroing, needsZeroing, resizeZeroed, zeroesNewBlocks, zeroVolume } from './zero-volumes.ts';
 
@@ -39,6 +40,8 @@ export function createLvmDriver(deps: Omit<MountedTools, 'fileSystems'>): Storag
     areClonesAtomic: (pool, { isReplacement }) => isThin(pool) && !isReplacement,
     list: (pool, signal) => list(at(pool, signal), scratchInUse).catch(withoutLvm({ disks: [] })),
     measure: (pool, signal) => measure(at(pool, signal)),
+    measureDisk: (pool, disk, signal) => measureDisk(at(pool, signal), disk),
+    isFreeing: () => Promise.resolve(false),
     apply: (pool, step, signal) => apply(at(pool, signal), step, scratchInUse),
     canHoldRawDisks: (pool, signal) => zeroesNewBlocks(at(pool, signal)),
     async create(pool, name, sizeBytes, signal) {

@@ -3,6 +3,7 @@ import { existsSync } from 'node:fs';
 import { HostError } from '../../exec/host-error.ts';
 import type { Disk, Cloning } from '../block/block-devices.ts';
 import { requireIdle } from '../block/require-idle.ts';
+import { type DiskUsage, unshared } from '../disk-usage.ts';
 import { isRawDisk } from '../raw/raw-device.ts';
 import { change, report, type Group } from './lvm-commands.ts';
 import { scratchTag, tagDisk } from './lvm-report.ts';
@@ -111,6 +112,17 @@ export async function activate(group: Group, { id }: Disk): Promise<string> {
   if (!existsSync(device))
     await change(group, 'lvchange', '--yes', '--activate=y', '--ignoreactivationskip', pathOf(group, id));
   return device;
+}
+
+/** The kernel reports the usage of a thin volume only while it is active, and does not say what it shares. */
+export async function measureDisk(group: Group, disk: Disk): Promise<DiskUsage> {
+  const isInactive = group.thinPool !== undefined && !existsSync(deviceOf(group, disk.id));
+  if (isInactive) await activate(group, disk);
+  const [row] = await report(group, 'lvs', 'lv_size,data_percent', disk.id);
+  if (isInactive) await deactivate(group, disk);
+  const sizeBytes = Number(row?.['lv_size']);
+  if (group.thinPool === undefined) return unshared(sizeBytes);
+  return { totalBytes: Math.round((sizeBytes * Number(row?.['data_percent'])) / 100), ownBytes: 0 };
 }
 
 export async function requireUnused(group: Group, { id, name }: Disk): Promise<void> {

@@ -15,6 +15,7 @@ import { directoryOf, look, requireDisk, type MountedTools, type PoolWork, type 
 import { receiveDisk } from './receive-disk.ts';
 import { findPackingRights, packDisk, sendDisk } from './send-disk.ts';
 import { ensureSpace } from './sizes.ts';
+import { measureVolume, releaseSpace } from './space.ts';
 import { applyVolumeStep } from './volume-steps.ts';
 
 export type MountedDriverDeps = MountedTools & Pick<StorageDriver, 'defaultSource' | 'name'>;
@@ -40,6 +41,8 @@ export function createMountedDriver({ name, defaultSource, ...given }: MountedDr
     defaultSource,
     observe: (pool, signal, freshness) => observePool(begin(pool, signal), freshness),
     measure: (pool, signal) => tools.fileSystems.measure(pool, signal),
+    measureVolume: (pool, volume, signal) =>
+      inTurnAsFound(begin(pool, signal), volume, (turn) => measureVolume(turn, volume)),
     apply: (pool, step, signal, report) => applyStep(begin(pool, signal, report), step),
     send: (pool, sending, signal) => sendDisk(begin(pool, signal), sending),
     receive: (pool, reception, signal, report) =>
@@ -69,6 +72,7 @@ function applyStep(work: PoolWork, step: StorageStep): Promise<void> {
   if (step.action === 'closePool') return closePool(work);
   if (step.action === 'deletePool') return deletePool(work);
   if (step.action === 'removeLeftovers') return removeLeftovers(work);
+  if (step.action === 'releaseSpace') return releaseSpace(work);
   if (step.action === 'createSnapshot') return capture(work, step);
   return applyVolumeStep(work, step);
 }

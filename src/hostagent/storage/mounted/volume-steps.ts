@@ -8,12 +8,12 @@ import { growRawDisk } from '../raw/raw-disks.ts';
 import { subjectOf } from './disk-names.ts';
 import { clone, discard, inTurn, inTurnAsFound, placeClone, withDraft } from './drafts.ts';
 import { fillDisk } from './fill-disk.ts';
-import { attach, listHeld, mountAsOwn, unmount } from './mounts.ts';
+import { attach, listHeld, mountAsOwn, unmount, flush } from './mounts.ts';
 import { findDisk, requireDisk, type PoolWork, type Turn } from './pool-work.ts';
 import { receiveForeignDisk } from './receive-disk.ts';
 import { limitVolume, ensureSpace, readShape } from './sizes.ts';
 
-type VolumeStep = Exclude<StorageStep, PoolStep>;
+type VolumeStep = Exclude<StorageStep, PoolStep | { action: 'releaseSpace' }>;
 
 export function applyVolumeStep(work: PoolWork, step: VolumeStep): Promise<void> {
   // Removing a fixed-size volume's limit is a no-op, so skip the expensive listing. Every restore and copy does this.
@@ -55,11 +55,13 @@ async function apply(turn: Turn, name: string, step: VolumeStep): Promise<void> 
         step.from,
       );
     case 'renameVolume':
-      return rename(turn, name, step.to);
+      return rename(turn, step);
     case 'limitVolume':
-      return limitVolume(turn, name, step.sizeBytes);
+      await limitVolume(turn, name, step.sizeBytes);
+      return flush(turn, name);
     case 'growDisk':
-      return growDisk(turn, name, step.sizeBytes);
+      await growDisk(turn, name, step.sizeBytes);
+      return flush(turn, name);
     case 'deleteVolume':
       return deleteVolume(turn, name);
     case 'createSnapshot':
@@ -125,13 +127,16 @@ async function detach(turn: Turn, volume: string): Promise<void> {
 }
 
 /** The volume is renamed last, so its new name proves that the snapshots are renamed too. */
-async function rename(turn: Turn, volume: string, to: string): Promise<void> {
+async function rename(
+  turn: Turn,
+  { volume, to, leavesSnapshots = false }: Extract<StorageStep, { action: 'renameVolume' }>,
+): Promise<void> {
   const { disks, fileSystems, ids, pool, signal } = turn;
   const isNamed = findDisk(turn, to) !== undefined;
   if (isNamed && findDisk(turn, volume) !== undefined)
     throw new HostError('InUse', `renaming ${volume}: pool ${pool.name} already has ${to}`);
   const own = isNamed ? [] : [requireDisk(turn, volume)];
-  const snapshots = disks.filter(({ name }) => parseSnapshot(name)?.volume === volume);
+  const snapshots = disks.filter(({ name }) => !leavesSnapshots && parseSnapshot(name)?.volume === volume);
   requireRenameFits(
     snapshots.map(({ name }) => name),
     volume,

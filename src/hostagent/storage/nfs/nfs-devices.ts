@@ -4,6 +4,7 @@ import { HostError, isHostError } from '../../exec/host-error.ts';
 import { tagReceiver } from '../../transfer/volume-transfer.ts';
 import type { BlockDevices, Disk, DiskListing, PoolStep, Cloning } from '../block/block-devices.ts';
 import { doomedPrefix, draftPrefix } from '../content/tree-entries.ts';
+import { unshared } from '../disk-usage.ts';
 import type { PoolRef } from '../driver.ts';
 import { nameSuccessor, subjectOf } from '../mounted/disk-names.ts';
 import { decodeName } from './entry-names.ts';
@@ -32,6 +33,10 @@ export function createNfsDevices(
     areClonedAtOnce: () => false,
     list: (pool, signal) => list(on(pool, signal)),
     measure: (pool, signal) => measureExport(on(pool, signal)),
+    async measureDisk(pool, { name }, signal) {
+      const { access, pathOf } = on(pool, signal);
+      return unshared(Number.parseInt(await access(['run', 'du', '-sB1', '--', pathOf(name)]), 10));
+    },
     apply: (pool, step, signal) => apply(on(pool, signal), step),
     create: (pool, name, sizeBytes, signal) => create(on(pool, signal), name, sizeBytes),
     clone: (pool, from, name, signal, how) => clone(on(pool, signal), from, name, how),

@@ -20,6 +20,7 @@ import {
 } from '../driver.ts';
 import { volumesOf } from '../pool-files.ts';
 import { markFile } from './migrate-sim-pools.ts';
+import { SimSpace, measureFiles } from './sim-space.ts';
 
 /** The file in a volume of a shared pool that names the member which has attached the volume. */
 const holderFile = 'holder';
@@ -42,16 +43,20 @@ type SimFiles = ReadonlyMap<string, string>;
  */
 export function createSimStorageDriver(name: StorageDriver['name'], clock: Clock): SimStorageDriver {
   const isShared = isSharedDriver(name);
+  const space = new SimSpace(clock);
   return {
     name,
     defaultSource: (directory, pool) => join(directory, isShared ? '../../shared' : '.', pool),
     observe: (pool) => Promise.try(observe, pool, isShared),
-    measure: () => Promise.resolve({ totalBytes: 2 ** 40, usedBytes: 0 }),
+    measure: (pool) => Promise.try(() => space.measure(pool)),
+    measureVolume: (pool, volume) => Promise.try(measureEntries, pool, volume),
     async apply(pool, step, signal) {
       await Promise.resolve();
       signal.throwIfAborted();
       if (!['closePool', 'createPool', 'deletePool', 'openPool'].includes(step.action)) requirePool(pool);
       if (step.action === 'createVolume' && !has(pool, step.volume.name)) await clock.sleep(copyMs, signal);
+      if (step.action === 'releaseSpace') await space.release(pool, signal);
+      if (step.action === 'deleteVolume') space.freeLater(pool, measureEntries(pool, step.name));
       if (step.action === 'createSnapshot')
         await (step.writers ?? noWriters).pause(() => createSnapshot(pool, step, signal), { isAtomic: true });
       else applyStep(pool, step, isShared);
@@ -125,7 +130,7 @@ function applyStep(pool: PoolRef, step: StorageStep, isShared: boolean): void {
     case 'renameVolume':
       if (has(pool, step.to)) return;
       find(pool, step.volume);
-      for (const entry of listEntries(pool, step.volume))
+      for (const entry of step.leavesSnapshots === true ? [step.volume] : listEntries(pool, step.volume))
         renameSync(at(pool, entry), at(pool, entry.replace(step.volume, step.to)));
       return;
     case 'deleteVolume':
@@ -233,6 +238,10 @@ function listEntries(pool: PoolRef, volume: string): readonly string[] {
   return readdirSync(volumesOf(pool))
     .filter((entry) => entry.split('@')[0] === volume)
     .toSorted();
+}
+
+function measureEntries(pool: PoolRef, volume: string): number {
+  return listEntries(pool, volume).reduce((sum, entry) => sum + measureFiles(at(pool, entry)), 0);
 }
 
 function remove(pool: PoolRef, entries: readonly string[]): void {

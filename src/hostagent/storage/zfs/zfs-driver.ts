@@ -25,13 +25,14 @@ import {
 } from './zfs-disks.ts';
 import { createPool, deletePool, growPool, measurePool, openPool } from './zfs-pools.ts';
 import { describeSending, receiveStream } from './zfs-streams.ts';
-import { change, changeMs, type ZfsWork } from './zfs-tools.ts';
+import { change, changeMs, type ZfsWork, ask, runScript, zpoolOf } from './zfs-tools.ts';
 
 type ZfsDriverDeps = Omit<MountedTools, 'fileSystems'>;
 type BeginWork = (pool: PoolRef, signal: AbortSignal) => DiskWork;
 
 // How long to wait for a device. After an import or a receive, ZFS creates devices in the background.
 const appearSeconds = 30;
+const freeingScript = 'zpool sync "$1"; zpool get -Hpo value freeing "$1"';
 
 /**
  * Each volume, snapshot and image is a dataset, and copies are clones. So any snapshot can be restored without
@@ -52,6 +53,7 @@ export function createZfsDriver(deps: ZfsDriverDeps): StorageDriver {
     ...named,
     observe: (pool, ...rest) => of(pool).observe(pool, ...rest),
     measure: (pool, signal) => of(pool).measure(pool, signal),
+    measureVolume: (pool, ...rest) => of(pool).measureVolume(pool, ...rest),
     send: (pool, ...rest) => of(pool).send(pool, ...rest),
     receive: (pool, ...rest) => of(pool).receive(pool, ...rest),
     pack: (pool, ...rest) => of(pool).pack(pool, ...rest),
@@ -109,6 +111,18 @@ function createCommon(
     areClonesAtomic: () => true,
     list: (pool, signal, freshness) => listDisks(on(pool, signal), freshness),
     measure: (pool, signal) => measurePool(on(pool, signal)),
+    async measureDisk(pool, { id }, signal) {
+      const row = await ask(
+        on(pool, signal),
+        'zfs',
+        ['list', '-Hpo', 'referenced,usedbydataset', id],
+        changeMs,
+      );
+      const [totalBytes = 0, ownBytes = 0] = row.split('\t').map(Number);
+      return { totalBytes, ownBytes };
+    },
+    isFreeing: async (pool, signal) =>
+      Number(await runScript(on(pool, signal), freeingScript, zpoolOf(pool))) > 0,
     apply(pool, step, signal) {
       const work = on(pool, signal);
       return work.listings.change(pool, async () => {

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { formatAge, formatAgeOf } from '../../../../src/apiserver/table/human-age.ts';
+import { formatAge, formatAgeOf } from '../../../../src/api/formats/human-age.ts';
 
 const [minute, hour, day, year] = [60, 3600, 86_400, 365 * 86_400];
 

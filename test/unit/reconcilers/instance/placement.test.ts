@@ -17,7 +17,7 @@ function start() {
     world.instances.put(structuredClone(draft));
     const outcome = await runStep(placement, draft, {
       findPlace: world.findPlace,
-      findStray: (key) => world.ledger.findStray(key),
+      findStray: (one) => world.ledger.findStray(one),
       listUnreported: () => world.ledger.listUnreported(),
       findUnfinished: ({ metadata }) => (metadata.name === 'early' ? 'network lan' : undefined),
       assume: world.assumed.assume,

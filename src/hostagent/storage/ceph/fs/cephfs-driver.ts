@@ -2,6 +2,8 @@ import { HostError } from '../../../exec/host-error.ts';
 import { withRevert } from '../../../exec/revert.ts';
 import { receiveTree } from '../../../transfer/receive-tree.ts';
 import { sendTree } from '../../../transfer/send-tree.ts';
+import { flushStep } from '../../content/flush-step.ts';
+import { waitForRelease } from '../../release-space.ts';
 import { unlessSaid } from '../ceph-tools.ts';
 import type { PoolObservation, PoolRef, StorageDriver } from '../../driver.ts';
 import type { MountedTools } from '../../mounted/pool-work.ts';
@@ -31,6 +33,7 @@ export function createCephfsDriver({ directory, ...deps }: Omit<MountedTools, 'f
     defaultSource: (_directory, name) => name,
     observe: async (pool, signal) => (await unlessSaid(brokenMount, observe(pool, signal))) ?? missing,
     measure: (pool, signal) => volumes.measure(mounted(pool), signal),
+    measureVolume: (pool, ...rest) => volumes.measureVolume(mounted(pool), ...rest),
     pack: (pool, ...rest) => volumes.pack(mounted(pool), ...rest),
     send(pool, sending, signal) {
       const { call, volume } = sending;
@@ -44,16 +47,18 @@ export function createCephfsDriver({ directory, ...deps }: Omit<MountedTools, 'f
     receive: (pool, reception, signal, report) =>
       receiveTree(tools, mounted(pool), reception, signal, report),
     async apply(pool, step, signal, report) {
+      if (step.action === 'releaseSpace')
+        return waitForRelease({ ...deps, measure: () => volumes.measure(mounted(pool), signal) }, signal);
       if (['createPool', 'deletePool', 'openPool'].includes(step.action)) await mount(pool, signal);
       await withRevert((revert) => {
         if (step.action === 'createPool') revert.add(() => unmount(pool, signal));
         return volumes.apply(mounted(pool), step, signal, report);
       });
-      if (step.action === 'renameVolume')
+      if (step.action === 'renameVolume') {
         await relinkSnapshots(files, volumesOf(mounted(pool)), step.to, signal);
+        await flushStep(files, mounted(pool), step, signal);
+      }
       if (step.action === 'closePool' || step.action === 'deletePool') await unmount(pool, signal);
-      // Synced, so that a completed step survives the failure of this member.
-      else if (step.action !== 'openPool') await files.run('sync', ['--', volumesOf(mounted(pool))], signal);
     },
   };
 }

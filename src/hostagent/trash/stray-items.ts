@@ -1,0 +1,147 @@
+import type { Member, MemberStatusStray, MemberStatusStrayVolume } from '../../api/generated/member.ts';
+import type { TrashItem } from '../../api/generated/trash-item.ts';
+import { listDiscards } from '../../api/healing/strays.ts';
+import { nameDiskOf } from '../../api/storage/disk-names.ts';
+import { snapshotSources } from '../../api/storage/snapshot-source.ts';
+import { isCompanion } from '../../api/storage/trash-companions.ts';
+import { isStrayItem, readManifest } from '../../api/storage/trash.ts';
+import { dropTrashItem } from '../../runtime/drop-trash-item.ts';
+import type { Informer } from '../../runtime/informer.ts';
+import type { WorkResult } from '../../runtime/work-queue.ts';
+import type { AgentTools } from '../agent-tools.ts';
+import type { InstanceDisks } from '../instance/disk/instance-disks.ts';
+import { evaluateStray } from '../instance/strays/evaluate-stray.ts';
+import type { RecordStore } from '../record-store.ts';
+import type { DiskOwner } from './build-item.ts';
+import { createItem } from './create-item.ts';
+
+/** This host's own copy of a stray's TrashItem, which outlives a recovery of the database. */
+export interface StrayRecord {
+  readonly item: TrashItem;
+  /** The whole object, for `muster stray adopt`. */
+  readonly manifest: string;
+  readonly reason: MemberStatusStray['reason'];
+}
+
+interface StrayItemsDeps extends Pick<AgentTools, 'clusterApi' | 'events' | 'memberName'> {
+  readonly records: RecordStore<StrayRecord>;
+  readonly disks: Pick<InstanceDisks, 'has'>;
+  readonly members: Pick<Informer<Member>, 'get'>;
+  readonly trash: Pick<Informer<TrashItem>, 'list'>;
+  readonly onChange: (disk: string) => void;
+}
+
+/** No event signals that a stray's name is reused on another member. */
+const later: WorkResult = { recheckMs: 60_000 };
+
+/** The strays of this host that are in the trash. They stay in the Member's status, and can be adopted or discarded from there. */
+export class StrayItems {
+  readonly #deps: StrayItemsDeps;
+
+  constructor(deps: StrayItemsDeps) {
+    this.#deps = deps;
+  }
+
+  add(item: TrashItem, owner: DiskOwner): Promise<void> {
+    const reason = [nameDiskOf(owner), owner.metadata.uid].includes(item.spec.disk)
+      ? 'Unknown'
+      : 'PlacedElsewhere';
+    return this.#put({ item, manifest: JSON.stringify(owner), reason });
+  }
+
+  async list(): Promise<{
+    readonly instances: MemberStatusStray[];
+    readonly volumes: MemberStatusStrayVolume[];
+  }> {
+    const all = await this.#readAll();
+    const roots = all.filter(({ item }) => item.spec.of.kind === 'Instance');
+    const alone = all.filter(
+      (one) => !roots.includes(one) && !roots.some((root) => isPartOf(root.item, one.item)),
+    );
+    const describe = ({ item: { spec } }: StrayRecord) => ({
+      id: spec.disk,
+      namespace: spec.of.namespace,
+      name: spec.of.name,
+      inTrash: true,
+    });
+    return {
+      instances: roots.map((one) => ({
+        ...describe(one),
+        state: 'Stopped',
+        reason: one.reason,
+        manifest: one.manifest,
+      })),
+      volumes: alone.map((one) => ({
+        ...describe(one),
+        state: 'Volume',
+        reason: one.reason === 'Replaced' ? 'Unknown' : one.reason,
+      })),
+    };
+  }
+
+  async reconcile(disk: string, signal: AbortSignal): Promise<WorkResult | undefined> {
+    const deps = this.#deps;
+    const { clusterApi, disks, memberName, members, records } = deps;
+    const record = await records.get(disk);
+    if (record === undefined) return undefined;
+    const { spec } = record.item;
+    const stored = this.#findStored(disk);
+    const current = await clusterApi.get<DiskOwner>(snapshotSources[spec.of.kind], spec.of, signal);
+    const isAdopted = current !== undefined && nameDiskOf(current) === disk;
+    if (isAdopted || !(await disks.has(spec.pool, disk, signal))) {
+      // This erases nothing, because the disk has an owner.
+      if (isAdopted && stored !== undefined) await dropTrashItem(deps, stored, undefined, signal);
+      await records.remove(disk);
+      deps.onChange(disk);
+      return undefined;
+    }
+    if (stored === undefined)
+      await createItem(clusterApi, { ...record.item, spec: { ...spec, member: memberName } }, signal);
+    else if (listDiscards(members.get(memberName)).includes(disk)) await this.#discard(stored, signal);
+    // A renamed disk cannot be adopted in place, which clients try for the other reasons.
+    if (record.reason === 'PlacedElsewhere') return later;
+    const facts = { uid: readManifest(record.item).metadata.uid, isDeleted: false, isDiscarded: false };
+    const { reason } = evaluateStray(facts, current);
+    if (reason !== record.reason) await this.#put({ ...record, reason });
+    return later;
+  }
+
+  async #discard(root: TrashItem, signal: AbortSignal): Promise<void> {
+    const all = this.#deps.trash.list();
+    const isOnlyOwn = (item: TrashItem): boolean =>
+      isPartOf(root, item) && !all.some((other) => other !== root && isPartOf(other, item));
+    if (root.metadata.deletionTimestamp !== undefined) return;
+    for (const item of [...all.filter(isOnlyOwn), root])
+      await dropTrashItem(this.#deps, item, undefined, signal);
+  }
+
+  #findStored(disk: string): TrashItem | undefined {
+    const { memberName, trash } = this.#deps;
+    return trash
+      .list()
+      .find((one) => isStrayItem(one) && one.spec.disk === disk && one.spec.member === memberName);
+  }
+
+  async #readAll(): Promise<readonly StrayRecord[]> {
+    const { records } = this.#deps;
+    // An unreadable record must not keep the member from reporting. Its item still names the disk.
+    const all = await Promise.all(
+      (await records.list()).map((disk) => records.get(disk).catch(() => undefined)),
+    );
+    return all.filter((one) => one !== undefined);
+  }
+
+  async #put(record: StrayRecord): Promise<void> {
+    await this.#deps.records.put(record.item.spec.disk, record);
+    this.#deps.onChange(record.item.spec.disk);
+  }
+}
+
+/** The `spec.group` of the volumes that the healing of this instance has left behind. */
+export function nameStrayGroup(instance: string): string {
+  return `healing-of-${instance}`;
+}
+
+function isPartOf(root: TrashItem, item: TrashItem): boolean {
+  return item.spec.group === nameStrayGroup(root.spec.of.name) && isCompanion(root, item);
+}

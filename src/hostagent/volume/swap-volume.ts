@@ -1,0 +1,57 @@
+import { type ConditionText, findCondition } from '../../api/conditions.ts';
+import type { InstanceStatusSwap } from '../../api/generated/instance.ts';
+import { storageVolumes } from '../../api/generated/resources.ts';
+import type { StorageVolume } from '../../api/generated/storage-volume.ts';
+import { readyCondition } from '../../api/report-condition.ts';
+import { orAborted } from '../../base/or-aborted.ts';
+import { type AgentTools, commitStatus } from '../agent-tools.ts';
+import type { InstanceDisks } from '../instance/disk/instance-disks.ts';
+import type { RecordStore } from '../record-store.ts';
+import { type SwapDeps, swapDisk, swapping } from '../trash/swap-disk.ts';
+import type { RestoreVolumeDeps } from './restore-volume.ts';
+import { volumeIdOf } from './volume-id.ts';
+import type { VolumeRecord } from './volume-record.ts';
+import { listVolumeUsers } from './volume-users.ts';
+
+export interface SwapVolumeDeps extends Pick<AgentTools, 'clusterApi'>, SwapDeps {
+  readonly disks: Pick<InstanceDisks, 'gate'> & SwapDeps['disks'];
+  readonly instances: RestoreVolumeDeps['instances'];
+  readonly records: RecordStore<VolumeRecord>;
+}
+
+/** Carries out `status.swap`. Returns the condition `Ready` while that is under way, and undefined once it has written the result. */
+export async function swapVolume(
+  deps: SwapVolumeDeps,
+  stored: StorageVolume,
+  swap: InstanceStatusSwap,
+  signal: AbortSignal,
+): Promise<ConditionText | undefined> {
+  const { disks, instances, records } = deps;
+  const { epoch, path = '', restored } = stored.status ?? {};
+  const underWay = { status: 'False', reason: 'Restoring', message: swapping } as const;
+  // No instance starts with a volume that is not ready. The gate waits for the starts that are already planned.
+  if (findCondition(stored.status, readyCondition)?.reason !== underWay.reason) return underWay;
+  using closure = disks.gate.close(path, swapping);
+  await orAborted(closure.settled, signal);
+  if ((await listVolumeUsers(instances, path, signal)).length > 0)
+    return { ...underWay, message: `${swapping}: waiting until no instance runs with it` };
+  const id = volumeIdOf(stored);
+  const phase = await swapDisk(
+    deps,
+    { owner: stored, swap, sizeBytes: (await records.get(id))?.sizeBytes },
+    signal,
+  );
+  if (phase === 'Requested') return underWay;
+  const { contentType } = stored.spec;
+  if (phase === 'Done')
+    await records.put(id, {
+      pool: swap.pool,
+      isMade: true,
+      sizeBytes: swap.sizeBytes,
+      contentType,
+      epoch,
+      restored,
+    });
+  await commitStatus(deps, storageVolumes, stored, { swap: { ...swap, phase } }, signal);
+  return undefined;
+}

@@ -1,0 +1,64 @@
+import { storageVolumes } from '../../api/generated/resources.ts';
+import type { StorageVolume } from '../../api/generated/storage-volume.ts';
+import { parseKey } from '../../api/resource.ts';
+import type { AgentTools } from '../agent-tools.ts';
+import { nameStrayGroup } from '../trash/stray-items.ts';
+import { describeFormer, findSwapAway } from '../trash/swap-disk.ts';
+import { Trash } from '../trash/trash.ts';
+import { keyOfVolumeId } from './volume-id.ts';
+import type { VolumeRecord } from './volume-record.ts';
+
+export interface TrashVolumeDeps extends Pick<AgentTools, 'memberName'> {
+  readonly trash: Pick<Trash, 'keepDisplaced' | 'takesStrays'>;
+}
+
+/** Whether a healing or a swap has left these files behind, with writes that no other member has. */
+export function isLeftBehind(
+  { arrivesWith, epoch = 0, isDiscarded }: VolumeRecord,
+  volume: StorageVolume | undefined,
+): boolean {
+  const { healed, setBackEpoch = 0 } = volume?.status ?? {};
+  return (
+    arrivesWith === undefined && isDiscarded !== true && epoch < Math.max(healed?.epoch ?? 0, setBackEpoch)
+  );
+}
+
+/** Moves an unused stray volume to the trash. `volume` is its object, if that still exists. Returns false while that is under way. */
+export function trashStrayVolume(
+  { memberName, trash }: TrashVolumeDeps,
+  {
+    id,
+    record,
+    volume,
+  }: { readonly id: string; readonly record: VolumeRecord; readonly volume: StorageVolume | undefined },
+  signal: AbortSignal,
+): Promise<boolean> {
+  const { pool, sizeBytes, epoch = 0 } = record;
+  const { healed, swap } = volume?.status ?? {};
+  const how = {
+    reason: 'Stray',
+    group: healed && nameStrayGroup(healed.instance),
+    ...findSwapAway(volume, memberName),
+    renameBy: volume && `epoch ${epoch}`,
+  } as const;
+  const known = volume ?? describeLost(id, record);
+  const owner = { ...known, status: { ...known.status, member: memberName } };
+  return trash.keepDisplaced(
+    swap ? describeFormer(owner, swap) : owner,
+    { pool, volume: id, sizeBytes },
+    how,
+    signal,
+  );
+}
+
+/** The record has only a hash of the uid, so the ID stands in for that. */
+function describeLost(id: string, { pool, sizeBytes, contentType }: VolumeRecord): StorageVolume {
+  const { apiVersion, kind } = storageVolumes;
+  const size = sizeBytes === undefined ? undefined : `${sizeBytes}B`;
+  return {
+    apiVersion,
+    kind,
+    metadata: { ...parseKey(keyOfVolumeId(id)), uid: id },
+    spec: { pool, size, contentType },
+  };
+}

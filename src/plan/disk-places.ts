@@ -1,0 +1,28 @@
+import type { Instance } from '../api/generated/instance.ts';
+import { profiles, storagePools, storageVolumes } from '../api/generated/resources.ts';
+import type { StoragePoolStatusMember } from '../api/generated/storage-pool.ts';
+import type { StorageVolume } from '../api/generated/storage-volume.ts';
+import { expandPresent } from '../api/instance/expand-instance.ts';
+import type { StoreView } from '../apiserver/admission/store-view.ts';
+import { findRootDisk } from '../reconcilers/instance/devices.ts';
+
+export type Disk = Instance | StorageVolume;
+
+export function isVolume(disk: Disk): disk is StorageVolume {
+  return disk.kind === storageVolumes.kind;
+}
+
+export function findPool(view: StoreView, disk: Disk): string | undefined {
+  return isVolume(disk)
+    ? disk.spec.pool
+    : findRootDisk(expandPresent(disk, (name) => view.get(profiles, { ...disk.metadata, name })).devices)
+        ?.pool;
+}
+
+export function findPart(
+  view: StoreView,
+  pool: string,
+  member: string | undefined,
+): StoragePoolStatusMember | undefined {
+  return view.get(storagePools, { name: pool })?.status?.members?.find(({ name }) => name === member);
+}

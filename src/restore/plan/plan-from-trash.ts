@@ -1,0 +1,63 @@
+import type { Snapshot } from '../../api/generated/snapshot.ts';
+import type { TrashItem } from '../../api/generated/trash-item.ts';
+import { referToTarget } from '../../api/operation.ts';
+import { nameSource } from '../../api/storage/snapshot-source.ts';
+import { readManifest } from '../../api/storage/trash.ts';
+import type { Item } from '../sources/read-contents.ts';
+import { type Pairing, canHandOver, findSwapObstacle, isElsewhere } from './plan-renames.ts';
+import { planRestore } from './plan-restore.ts';
+import { type Facts, type PlannedDisk, type RestorePlan, type Subject, isInstance } from './restore-plan.ts';
+
+/** A placeholder for the digest until a plan needs the content, because computing the digest reads the whole disk. */
+const unknownDigest = `sha256:${'0'.repeat(64)}`;
+
+/** Plans the restore of TrashItems. The maps are keyed by the uid of the object that had the disk. */
+export function planFromTrash(
+  cluster: Omit<Facts, 'contents'>,
+  items: ReadonlyMap<string, TrashItem>,
+  measured: ReadonlyMap<string, Partial<Item>>,
+  snapshots: readonly Snapshot[],
+): RestorePlan {
+  const contents = {
+    objects: [...items.values()].map(readManifest),
+    items: [...items].map(([uid, item]): Item => {
+      const subject = readManifest(item);
+      const type = isInstance(subject) ? subject.spec.type : undefined;
+      return { ...item.spec.of, uid, digest: unknownDigest, sizeBytes: 0, type, ...measured.get(uid) };
+    }),
+  };
+  const pair = (planned: PlannedDisk): Pairing => ({
+    planned,
+    item: items.get(planned.original.metadata.uid ?? '') as TrashItem,
+  }); // each original is an item's manifest
+  const swapping = planRestore({ ...cluster, contents, maySwap: true });
+  const overwritten = [...swapping.volumes, ...swapping.instances]
+    .filter(({ existing }) => existing !== undefined)
+    .map(pair);
+  const obstacle =
+    overwritten.length === 0 ? undefined : findSwapObstacle(overwritten, swapping, cluster, snapshots);
+  const plan = obstacle === undefined ? swapping : planRestore({ ...cluster, contents });
+  const notes =
+    obstacle === undefined ? overwritten.map(describeSwap) : [`it is copied, because ${obstacle}`];
+  const choose = <T extends Subject>(planned: PlannedDisk<T>): PlannedDisk<T> => {
+    const { item } = pair(planned);
+    if (planned.existing === undefined ? canHandOver({ planned, item }, cluster) : obstacle === undefined)
+      return { ...planned, item: undefined, trashItem: item };
+    if (item.spec.snapshots?.[0] !== undefined)
+      notes.push(`its disk is copied, so its snapshots stay in trash item ${item.metadata.name}`);
+    return planned;
+  };
+  return {
+    ...plan,
+    volumes: plan.volumes.map(choose),
+    instances: plan.instances.map(choose),
+    notes: [...notes, ...plan.notes],
+  };
+}
+
+function describeSwap(pairing: Pairing): string {
+  const name = nameSource(referToTarget(pairing.planned.object));
+  return isElsewhere(pairing)
+    ? `${name} is now on member ${pairing.item.spec.member ?? ''}, and its former disk is in the trash with its snapshots`
+    : `the former disk of ${name} is in the trash`;
+}

@@ -1,0 +1,159 @@
+// Decides whether objects can have the disks of TrashItems by a rename. A disk then stays in its pool and on its member.
+import { isInGroups } from '../../api/access/restriction.ts';
+import { resourceQuotas } from '../../api/builtin.ts';
+import { hasOwner } from '../../api/capture/build-capture.ts';
+import { describeMissingFeature, hasFeature } from '../../api/cluster/features.ts';
+import { instanceType } from '../../api/defaults.ts';
+import { parseBytes } from '../../api/formats/quantity.ts';
+import {
+  instances,
+  profiles,
+  restrictions,
+  storagePools,
+  storageVolumes,
+} from '../../api/generated/resources.ts';
+import type { Snapshot } from '../../api/generated/snapshot.ts';
+import type { TrashItem } from '../../api/generated/trash-item.ts';
+import { expandPresent } from '../../api/instance/expand-instance.ts';
+import { restrictionName } from '../../api/names.ts';
+import { nameDiskOf } from '../../api/storage/disk-names.ts';
+import { findSource } from '../../api/storage/snapshot-source.ts';
+import { findRootDisk } from '../../reconcilers/instance/devices.ts';
+import { findObject, selectKind } from '../kinds.ts';
+import { listVolumeNames } from './adapt-spec.ts';
+import { listAffected } from './list-affected.ts';
+import {
+  type ClusterFacts,
+  type PlannedDisk,
+  type RestorePlan,
+  type Subject,
+  isInstance,
+  isOnline,
+} from './restore-plan.ts';
+
+const maxNamesBytes = 235;
+
+export interface Pairing {
+  readonly planned: PlannedDisk;
+  readonly item: TrashItem;
+}
+
+/** For an object that the restore creates. */
+export function canHandOver({ planned, item }: Pairing, facts: ClusterFacts): boolean {
+  const { member } = item.spec;
+  if (findMisfit(planned.object, { planned, item }, facts) !== undefined) return false;
+  return member === undefined || (mayUse(member, facts) && (planned.member ?? member) === member);
+}
+
+/** For the objects that the restore overwrites. Returns why their disks have to be copied instead. */
+export function findSwapObstacle(
+  pairings: readonly Pairing[],
+  plan: RestorePlan,
+  facts: ClusterFacts,
+  present: readonly Snapshot[],
+): string | undefined {
+  if (!hasFeature(facts, 'trashSwaps')) return `a swap ${describeMissingFeature(facts, 'trashSwaps')}`;
+  for (const pairing of pairings) {
+    const { object, existing = object } = pairing.planned;
+    const { reason, pool } = pairing.item.spec;
+    const hasSnapshots = present.some(
+      (one) => findSource(one)?.uid === existing.metadata.uid && !hasOwner(one.metadata),
+    );
+    // CephFS keeps snapshots inside their volume.
+    const losesSnapshots = isElsewhere(pairing)
+      ? ['Rebuilt', 'Restored'].includes(reason)
+      : findObject(facts.pools, storagePools, pool)?.spec.driver === 'cephfs';
+    const problem =
+      findMisfit(object, pairing, facts) ??
+      findMisfit(existing, pairing, facts) ??
+      (hasSnapshots && losesSnapshots ? `${object.metadata.name} would lose its snapshots` : undefined);
+    if (problem !== undefined) return problem;
+  }
+  const member = pairings.find(isElsewhere)?.item.spec.member;
+  return member && findRelocationObstacle(member, pairings, plan, facts);
+}
+
+export function isElsewhere({ planned, item: { spec } }: Pairing): boolean {
+  return spec.member !== undefined && spec.member !== planned.existing?.status?.member;
+}
+
+/** The objects go to the member of their items, so nothing may tie them to another. */
+function findRelocationObstacle(
+  member: string,
+  pairings: readonly Pairing[],
+  plan: RestorePlan,
+  facts: ClusterFacts,
+): string | undefined {
+  if (!mayUse(member, facts)) return `member ${member}, which has the item, is evacuated or not allowed`;
+  const follows = (kind: string, name: string): boolean =>
+    pairings.some(
+      ({ planned: { object }, item }) =>
+        object.kind === kind && object.metadata.name === name && item.spec.member === member,
+    );
+  const isFree = (name: string): boolean => {
+    const { spec, status } = findObject(facts.present, storageVolumes, name) ?? {};
+    return (
+      follows(storageVolumes.kind, name) ||
+      status?.scope === 'Cluster' ||
+      (spec !== undefined && (status?.member ?? member) === member)
+    );
+  };
+  const holder = facts.members.find(({ metadata }) => metadata.name === member);
+  const tied = [...listAffected(facts.present, plan), ...plan.instances.map(({ object }) => object)].find(
+    ({ metadata, spec }) => {
+      const { member: pin = member, clusterGroup } = spec.placement ?? {};
+      return (
+        !follows(instances.kind, metadata.name) ||
+        pin !== member ||
+        !isInGroups(holder, clusterGroup === undefined ? undefined : [clusterGroup]) ||
+        !listVolumeNames(spec, (name) => findObject(facts.present, profiles, name)).every(isFree)
+      );
+    },
+  );
+  return tied && `the item is on member ${member}, where instance ${tied.metadata.name} cannot follow`;
+}
+
+function findMisfit(
+  object: Subject,
+  { planned, item: { spec } }: Pairing,
+  { namespace, present }: ClusterFacts,
+): string | undefined {
+  const { name } = object.metadata;
+  if (planned.pool !== spec.pool) return `${name} is in another pool than the item`;
+  const { size } = isInstance(object)
+    ? (findRootDisk(expandPresent(object, (one) => findObject(present, profiles, one)).devices) ?? {})
+    : object.spec;
+  // A quota counts the size in the spec, so the disk must not be larger than that.
+  if (
+    size !== undefined &&
+    parseBytes(size) < (spec.sizeBytes ?? readDeclaredBytes(planned.original, present))
+  )
+    return `${name} has a smaller size than the item`;
+  // In a pool, the names of a disk and of its snapshot must fit into one file name together.
+  const diskBytes = Math.max(
+    spec.disk.length,
+    nameDiskOf({ ...object, metadata: { ...object.metadata, namespace } }).length,
+  );
+  const isTooLong = spec.snapshots?.some(({ storedName }) => diskBytes + storedName.length > maxNamesBytes);
+  return isTooLong === true ? `the name ${name} is too long for the item's snapshots` : undefined;
+}
+
+/** The size of a VM's disk is no limit of its volume, so the item has it only in its manifest. */
+function readDeclaredBytes(original: Subject, present: ClusterFacts['present']): number {
+  if (!isInstance(original) || instanceType(original.spec) === 'container') return Infinity;
+  // A profile may have had a larger size, which a quota must not lose sight of.
+  const hasQuota = selectKind(present, resourceQuotas).length > 0;
+  const { devices } = expandPresent(original, (one) =>
+    hasQuota ? undefined : findObject(present, profiles, one),
+  );
+  const { size } = findRootDisk(devices) ?? {};
+  return size === undefined ? Infinity : parseBytes(size);
+}
+
+function mayUse(member: string, facts: ClusterFacts): boolean {
+  const holder = facts.members.find(({ metadata }) => metadata.name === member);
+  return (
+    isOnline(facts, member) &&
+    isInGroups(holder, findObject(facts.present, restrictions, restrictionName)?.spec.clusterGroups)
+  );
+}

@@ -1,0 +1,197 @@
+import assert from 'node:assert/strict';
+import { readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { isTrue } from '../../../src/api/conditions.ts';
+import {
+  clusters,
+  instances,
+  snapshots,
+  storagePools,
+  storageVolumes,
+  trashItems,
+} from '../../../src/api/generated/resources.ts';
+import { nameDiskOf } from '../../../src/api/storage/disk-names.ts';
+import { capacityFile } from '../../../src/hostagent/storage/sim/sim-space.ts';
+import { neverAborted } from '../../support/build-objects.ts';
+import { tryMuster } from '../../support/clients/run-muster.ts';
+import { eventually } from '../../support/eventually.ts';
+import { SimMembers } from '../../support/members/sim-members.ts';
+
+const devices = { data: { type: 'disk', disk: { volume: 'data', path: '/data' } } } as const;
+
+describe('cli: undoing with the trash, on simulated hosts', function () {
+  this.timeout(180_000);
+  this.bail(true); // each case continues from the previous one
+  let sim: SimMembers;
+  async function muster(line: string, wantedCode = 0): Promise<string> {
+    const kubectlEnv = { ...process.env, KUBECONFIG: join(sim.daemons.dataDir('n1'), 'admin.kubeconfig') };
+    const { code, stdout, stderr } = await tryMuster({ kubectlEnv }, line.split(' '));
+    assert.equal(code, wantedCode, `muster ${line}: ${stdout}${stderr}`);
+    return stdout + stderr;
+  }
+  const poolOn = (member: string) => join(sim.daemons.dataDir(member), 'pools', 'local');
+  const untilReady = (name: string) => sim.until(instances, name, (one) => isTrue(one.status, 'Ready'));
+  async function listFiles(name: string): Promise<string[]> {
+    const instance = await untilReady(name);
+    const volume = instance.spec.devices?.['data']?.disk?.volume;
+    const disks = [
+      instance,
+      ...(volume === undefined ? [] : [await sim.until(storageVolumes, volume, () => true)]),
+    ];
+    return disks.map((one) =>
+      join(poolOn(one.status?.member ?? ''), 'instances', nameDiskOf(one), 'rootfs', 'note'),
+    );
+  }
+  const write = async (name: string, text: string) =>
+    (await listFiles(name)).forEach((file) => writeFileSync(file, text));
+  const read = async (name: string) =>
+    (await listFiles(name)).map((file) => readFileSync(file, 'utf8')).join();
+  const listItems = async () => (await sim.api.list(trashItems, {}, neverAborted)).items;
+  const untilItems = (wanted: string) =>
+    eventually(wanted, 60_000, async () =>
+      assert.equal(
+        (await listItems())
+          .map(({ spec }) => `${spec.of.name} ${spec.reason}`)
+          .toSorted()
+          .join(),
+        wanted,
+      ),
+    );
+  const listSnapshots = async () =>
+    (await sim.api.list(snapshots, {}, neverAborted)).items.map(
+      ({ metadata, status }) => `${metadata.name} ${isTrue(status, 'Ready')}`,
+    );
+  async function createOn(member: string, text: string) {
+    await sim.create(storageVolumes, 'data', { pool: 'local', member });
+    await sim.create(instances, 'db', { image: 'busybox', devices });
+    await write('db', text);
+    await muster(`snapshot db ${text}`);
+  }
+
+  before(async () => {
+    sim = await SimMembers.start();
+    await sim.patch(clusters, 'cluster', { spec: { trash: { retentionHours: 24 } } });
+  });
+  after(() => sim.daemons[Symbol.asyncDispose]());
+
+  it('swaps a recreated instance and its volume with their items on another member, and back', async () => {
+    await createOn('n3', 'old');
+    await muster('delete --force db');
+    await muster('volume delete local data');
+    await sim.untilGone(storageVolumes, 'data');
+    await createOn('n2', 'new');
+    for (const [text, member] of [
+      ['old', 'n3'],
+      ['new', 'n2'],
+      ['old', 'n3'],
+    ]) {
+      await muster('trash restore --instance db --overwrite');
+      assert.deepEqual(
+        [await read('db'), (await untilReady('db')).status?.member],
+        [`${text},${text}`, member],
+      );
+      await eventually('its snapshot', 20_000, async () =>
+        assert.deepEqual(await listSnapshots(), [`db.${text} true`]),
+      );
+      await untilItems('data Swapped,db Swapped');
+    }
+  });
+
+  it('does not swap a volume back that has come with its instance', async () => {
+    await muster('trash restore --volume data --overwrite');
+    assert.equal(await read('db'), 'old,old');
+    await muster('trash purge --all --yes');
+  });
+
+  it('undoes the restore of a snapshot with its volumes, and keeps the snapshots', async () => {
+    await muster('snapshot db whole --with-volumes');
+    await write('db', 'later');
+    await muster('restore db whole');
+    await muster('trash restore --instance db --overwrite');
+    assert.equal(await read('db'), 'later,later');
+    await muster('restore db whole');
+    assert.equal(await read('db'), 'old,old');
+  });
+
+  it('stops and starts the user of a volume that is swapped alone', async () => {
+    await muster('trash restore --volume data --overwrite');
+    assert.equal(await read('db'), 'old,later');
+    await muster('trash purge --all --yes');
+  });
+
+  it('keeps what a healed host returns with, through a purge of all items and a move there', async () => {
+    await sim.patch(clusters, 'cluster', { spec: { healingThresholdSeconds: 30 } });
+    await write('db', 'copied');
+    await sim.patch(instances, 'db', { spec: { standby: { everySeconds: 900, member: 'n2' } } });
+    await sim.create(instances, 'cache', {
+      image: 'busybox',
+      healing: 'recreate',
+      placement: { member: 'n3' },
+    });
+    await untilReady('cache');
+    await sim.patch(instances, 'cache', { spec: { placement: null } });
+    await sim.until(instances, 'db', (one) => isTrue(one.status, 'Healable'));
+    await write('db', 'newest');
+    await sim.crash('n3');
+    await eventually('the fence', 90_000, () => muster('cluster fenced n3 --yes'));
+    for (const name of ['db', 'cache'])
+      await sim.until(instances, name, ({ status }) => status?.member !== 'n3');
+    assert.equal(await read('db'), 'copied,copied');
+    await sim.revive('n3');
+    await untilItems('cache Healed,data Stray,db Stray');
+    assert.match(await muster('trash purge --all --yes'), /the stray db-\w+ is kept/);
+    assert.match(await muster('stray list'), /db +n3 +Stopped +PlacedElsewhere/);
+    await muster('move db --target n3');
+    assert.equal(await read('db'), 'copied,copied');
+  });
+
+  it('swaps the stray with the healed copy, and restores that beside it', async () => {
+    await muster('stray adopt db');
+    assert.equal(await read('db'), 'newest,newest');
+    await eventually('its snapshot', 20_000, async () =>
+      assert((await listSnapshots()).includes('db.old true')),
+    );
+    await muster('trash restore --instance db --as beside');
+    assert.equal(await read('beside'), 'copied,copied');
+    await untilItems('');
+    assert.doesNotMatch(await muster('stray list'), /db/);
+  });
+
+  it('drops only the item that a shortage needs, although its space is freed late', async () => {
+    for (const [name, bytes] of [
+      ['small', 10],
+      ['large', 5_000],
+      ['tiny', 10],
+      ['live', 4_500],
+    ] as const) {
+      await muster(`launch busybox ${name} --target n1`);
+      await write(name, 'x'.repeat(bytes));
+      if (name !== 'live') await muster(`delete --force ${name}`);
+    }
+    writeFileSync(join(poolOn('n1'), capacityFile), '10000');
+    await untilItems('small Deleted,tiny Deleted');
+    await sim.until(
+      storagePools,
+      'local',
+      ({ status }) =>
+        status?.members?.some(
+          ({ totalBytes, shortOfSpace }) => totalBytes === 10_000 && shortOfSpace !== true,
+        ) === true,
+    );
+    assert.match(await muster('trash list'), /SIZE +IN-USE\n.*tiny.* 10B +\d+s\n.*small/);
+  });
+
+  it('promises no undo in a pool that is short of space', async () => {
+    await write('live', 'x'.repeat(9_500));
+    await sim.until(
+      storagePools,
+      'local',
+      ({ status }) => status?.members?.some(({ shortOfSpace }) => shortOfSpace) === true,
+    );
+    assert.match(
+      await muster('delete --force live'),
+      /cannot be undone reliably, because pool local is short of space/,
+    );
+    rmSync(join(poolOn('n1'), capacityFile));
+  });
+});
