@@ -1,10 +1,12 @@
 import { ignoreReasons } from '../api/api-error.ts';
 import type { Instance } from '../api/generated/instance.ts';
-import { instances, members, storageVolumes } from '../api/generated/resources.ts';
+import { instances, members, trashItems } from '../api/generated/resources.ts';
+import type { TrashItem } from '../api/generated/trash-item.ts';
 import { isUnheard } from '../api/healing/is-unheard.ts';
 import { straysOf, type Stray } from '../api/healing/strays.ts';
 import { discardAnnotation, restoreAnnotation } from '../api/names.ts';
 import { formatKey, type ObjectName } from '../api/resource.ts';
+import { isHealedWith } from '../api/storage/trash-companions.ts';
 import { formatTable } from '../base/format-table.ts';
 import { retryOnConflict } from '../runtime/retry-on-conflict.ts';
 import { pollUntil, watchUntil } from '../runtime/watch-until.ts';
@@ -13,7 +15,7 @@ import type { ClusterConnection } from './shared/cluster-connection.ts';
 import { getMember } from './cluster/shared/member-access.ts';
 import type { GlobalFlags } from './program/flags.ts';
 import { UsageError } from '../base/usage-error.ts';
-import { restoreStray } from './trash.ts';
+import { restoreTrash } from './trash.ts';
 
 const titles = ['ID', 'NAMESPACE', 'NAME', 'MEMBER', 'STATE', 'REASON'];
 const adoptAgainMs = 30;
@@ -39,7 +41,7 @@ export async function adoptStrays(
   const refusals: string[] = [];
   for (const stray of chosen) {
     try {
-      await adopt(connection, stray);
+      await adopt(connection, stray, !all);
     } catch (error) {
       // A stray whose name is taken must not block the others.
       if (!(error instanceof UsageError)) throw error;
@@ -50,19 +52,16 @@ export async function adoptStrays(
   if (all && chosen.length === 0) console.error('There is nothing to adopt');
 }
 
-async function adopt(connection: ClusterConnection, stray: FoundStray): Promise<void> {
+async function adopt(connection: ClusterConnection, stray: FoundStray, overwrite: boolean): Promise<void> {
   const { clusterApi, signal } = connection;
   const { manifest, member, namespace, name, reason } = stray;
   const what = `${namespace}/${name}`;
-  if (
-    stray.inTrash === true &&
-    (reason === 'PlacedElsewhere' ||
-      (isVolume(stray) && !(await clusterApi.get(storageVolumes, stray, signal))))
-  )
-    return restoreStray(connection, stray);
+  const item = stray.inTrash === true ? await findItemToRestore(connection, stray) : undefined;
+  if (item !== undefined)
+    return restoreTrash({ ...connection, namespace }, item.metadata.name, { overwrite });
   if (isVolume(stray))
     throw new UsageError(
-      `${what} is a volume, which cannot be adopted: it is ${stray.id} in its pool on ${member}`,
+      `${what} is a volume, which can be adopted only from the trash: it is ${stray.id} in its pool on ${member}`,
     );
   if (reason === 'PlacedElsewhere') {
     throw new UsageError(
@@ -89,6 +88,17 @@ async function adopt(connection: ClusterConnection, stray: FoundStray): Promise<
     return created;
   });
   console.error(`Instance ${what} adopted on ${member}`);
+}
+
+/** Returns the stray's item, unless recreating its object is enough: that brings back no volume, and no renamed disk. */
+async function findItemToRestore(
+  { clusterApi, signal }: ClusterConnection,
+  stray: FoundStray,
+): Promise<TrashItem | undefined> {
+  const { items } = await clusterApi.list(trashItems, {}, signal);
+  const item = items.find(({ spec }) => spec.disk === stray.id && spec.member === stray.member);
+  if (item === undefined || stray.reason === 'PlacedElsewhere' || isVolume(stray)) return item;
+  return items.some((other) => isHealedWith(item, other)) ? item : undefined;
 }
 
 /** Deletes an unplaced instance that holds the stray's name. That is safe, because it has no data on any member yet. */

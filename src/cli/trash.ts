@@ -112,17 +112,6 @@ async function isSwappedWithInstance(connection: ClusterConnection, item: TrashI
   return (await fetchItems(connection, connection.namespace)).some((root) => isCompanion(root, item));
 }
 
-/** Brings back a stray that is in the trash, in place of whatever has its name. */
-export async function restoreStray(
-  connection: ClusterConnection,
-  { id, member, namespace }: Readonly<Record<'id' | 'member' | 'namespace', string>>,
-): Promise<void> {
-  const { items } = await connection.clusterApi.list(trashItems, {}, connection.signal);
-  const item = items.find(({ spec }) => spec.disk === id && spec.member === member);
-  if (item === undefined) throw new UsageError(`${id} is no longer in the trash`);
-  await restoreTrash({ ...connection, namespace }, item.metadata.name, { overwrite: true });
-}
-
 export async function purgeTrash(
   connection: ClusterConnection,
   names: readonly string[],

@@ -3,7 +3,7 @@ import { readdir } from 'node:fs/promises';
 import path from 'node:path';
 
 import { findCondition } from '../../src/api/conditions.ts';
-import { instances, members } from '../../src/api/generated/resources.ts';
+import { instances, members, trashItems } from '../../src/api/generated/resources.ts';
 import { block } from '../proof/cluster/firewall.ts';
 import { runMuster } from '../support/clients/run-muster.ts';
 import { clusterTimeoutMs, useTestCluster } from '../support/cluster.ts';
@@ -79,8 +79,15 @@ describe('cluster: healing a member that is cut off', function () {
     const own = open().lab.member(3).dataDirectory;
     assert(!(await readdir(path.join(own, 'instances'))).includes('default_web'));
     await waitUntilReady(open(), ['data']);
-    await eventually('end of the old disk', healingWaitMs, async () => {
-      assert.doesNotMatch((await readdir(path.join(own, 'pools', 'local', 'instances'))).join(), /web/);
+    await eventually('the old disk in the trash', healingWaitMs, async () => {
+      const kept = (await open().list(trashItems)).filter(({ spec }) => spec.of.name === 'web');
+      const disks = (await readdir(path.join(own, 'pools', 'local', 'instances'))).filter((one) =>
+        one.includes('web'),
+      );
+      assert.deepEqual(
+        kept.map(({ spec }) => [spec.reason, spec.disk]),
+        [['Healed', ...disks]],
+      );
       assert.equal((await open().get(members, 'n3')).status?.strays, undefined);
       const reasons = (await open().kubectl(['get', 'events', '-A', '-o=jsonpath={.items[*].reason}'])).split(
         ' ',

@@ -4,6 +4,7 @@ import { open } from 'node:fs/promises';
 import { runCommand } from '../../scripts/lab/run-command.ts';
 import type { Disk } from '../../src/hostagent/storage/block/block-devices.ts';
 import { describeBlockDriver } from '../support/contracts/block-driver-contract.ts';
+import { describePowerCuts, killClients } from '../support/contracts/power-cut-contract.ts';
 import { describeRawDisk } from '../support/contracts/raw-disk-contract.ts';
 import { describeStorageDriver } from '../support/contracts/storage-driver-contract.ts';
 import { describeTransfer } from '../support/contracts/transfer-contract.ts';
@@ -49,6 +50,16 @@ function cutOff(member: Member): Disposable {
 describe('contract:', () => {
   const { nfs } = nfsExports['knfsd on ext4'];
   describeStorageDriver('nfs', () => ({ ...describePool('contract', nfs)(), sharesSources: true }));
+  describePowerCuts('nfs', () => {
+    const world = describePool('power', nfs)();
+    const { commands, places } = world.host;
+    return {
+      ...world,
+      commands,
+      openDriver: () => Promise.resolve(world.driver),
+      cutPower: () => killClients(places.records),
+    };
+  });
 
   describe('with several pools', () => {
     const from = describePool('from', nfsExports['knfsd on XFS'].nfs);

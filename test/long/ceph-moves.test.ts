@@ -1,9 +1,13 @@
 import assert from 'node:assert/strict';
+import { runCommand } from '../../scripts/lab/run-command.ts';
 import { instances, storagePools } from '../../src/api/generated/resources.ts';
 import { useCephCluster } from '../support/ceph/ceph-cluster.ts';
 import { usePrompt } from '../support/clients/prompt.ts';
+import { runMuster } from '../support/clients/run-muster.ts';
 import { itUsesTheTrash } from '../support/contracts/trash-on-pool.ts';
+import { elapse } from '../support/elapse.ts';
 import { eventually } from '../support/eventually.ts';
+import { checkUndo, writeRandom } from '../support/workloads/check-undo.ts';
 import { applyImage } from '../support/workloads/instances.ts';
 import { findTraces } from '../support/workloads/moves.ts';
 
@@ -37,6 +41,28 @@ describe('long: moves into Ceph and out of it', function () {
   }
 
   itUsesTheTrash(cluster, { root: 'shared', volume: 'shared' });
+
+  it('swaps a disk on RBD, and drops no more than a shortage needs', async function () {
+    this.timeout(900_000);
+    const { spec } = await cluster().get(storagePools, 'shared');
+    const ceph = (...words: string[]) =>
+      runCommand('ceph', ['--conf', spec.ceph?.configFile ?? '', ...words]);
+    await checkUndo(
+      (words) => runMuster(cluster(), words),
+      'shared',
+      async (name) => {
+        await inside(name, writeRandom(300));
+        // Ceph reports its usage every few seconds.
+        await elapse(15_000, 'expiry');
+        // Lowers the capacity, instead of filling 64 GB.
+        const { stats } = JSON.parse(await ceph('df', '--format=json')) as {
+          stats: Record<'total_bytes' | 'total_used_raw_bytes', number>;
+        };
+        await ceph('osd', 'set-full-ratio', `${(stats.total_used_raw_bytes + 35e6) / stats.total_bytes}`);
+      },
+    );
+    await ceph('osd', 'set-full-ratio', '0.95');
+  });
 
   it('has taken its snapshot along, and left nothing that keeps the pool from going', async () => {
     await muster('restore web early');

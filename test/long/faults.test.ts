@@ -22,6 +22,7 @@ describe('long: a fault is told, leaves nothing half-made, and passes with its c
   this.timeout(4 * waitMs);
   const open = useTestCluster({
     name: 'causes',
+    hasTrash: false,
     subnet: 141,
     members: 2,
     prepare: applyImage,

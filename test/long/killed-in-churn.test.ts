@@ -34,7 +34,13 @@ const mebibyte = 1024 * 1024;
 
 describe(`long: musterd killed ${kills} times during a churn (MUSTER_TEST_SEED=${seed})`, function () {
   this.timeout(60 * 60_000);
-  const open = useTestCluster({ name: 'killed', subnet: 140, members: 1, prepare: applyImage });
+  const open = useTestCluster({
+    name: 'killed',
+    hasTrash: false,
+    subnet: 140,
+    members: 1,
+    prepare: applyImage,
+  });
   const member = () => open().lab.member(1);
   const requests: DesiredAddress[] = [];
   const listAlive = () => requests.filter(({ isDeleted }) => !isDeleted);

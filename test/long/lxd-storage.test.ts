@@ -11,7 +11,13 @@ import { findTraces, prepareMoves } from '../support/workloads/moves.ts';
 /** Those of `test/cases/storage.md` that no other test covers. */
 describe('long: what LXD tests of storage', function () {
   this.timeout(300_000);
-  const cluster = useTestCluster({ name: 'lxdstor', subnet: 213, members: 1, prepare: prepareMoves });
+  const cluster = useTestCluster({
+    name: 'lxdstor',
+    hasTrash: false,
+    subnet: 213,
+    members: 1,
+    prepare: prepareMoves,
+  });
   const { muster, refused, inside } = usePrompt(cluster);
   const at = (...names: string[]): string => path.join(cluster().directory, ...names);
   const patch = (object: string, spec: object) =>

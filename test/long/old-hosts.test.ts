@@ -14,6 +14,7 @@ describe('long: LXD and Incus on the hosts of a cluster', function () {
   this.timeout(400_000);
   const cluster = useTestCluster({
     name: 'oldhost',
+    hasTrash: false,
     subnet: 208,
     members: 1,
     async prepare(started) {

@@ -1,4 +1,6 @@
 import assert from 'node:assert/strict';
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
 
@@ -72,9 +74,21 @@ describe('long: the tiny guest', function () {
       tar -cf more.ova more.ovf data.vmdk disk.vmdk`);
     await assert.rejects(muster(`import ${file('short.ova')} more`), /lacks its disk data.vmdk/);
     await assert.rejects(muster(`import ${file('huge.ova')} more`), /deleted again.*larger than 1 TiB/s);
-    await eventually('nothing is left', 60_000, async () =>
-      assert.deepEqual([await cluster().list(instances), await cluster().list(storageVolumes)], [[], []]),
-    );
+    const untilEmpty = () =>
+      eventually('nothing is left', 60_000, async () =>
+        assert.deepEqual([await cluster().list(instances), await cluster().list(storageVolumes)], [[], []]),
+      );
+    await untilEmpty();
+    const [program, ...first] = musterProgram();
+    const interrupted = spawn(program, [...first, 'import', file('more.ova'), 'more'], {
+      env: cluster().kubectlEnv,
+      stdio: 'ignore',
+    });
+    const ended = once(interrupted, 'exit');
+    await eventually('the VM', 60_000, () => cluster().get(instances, 'more'));
+    interrupted.kill('SIGTERM');
+    assert.deepEqual(await ended, [1, null]);
+    await untilEmpty();
     await muster(`import ${file('more.ova')} more`);
     const { spec } = await cluster().get(instances, 'more');
     assert.deepEqual(

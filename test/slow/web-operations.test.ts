@@ -156,6 +156,13 @@ describe('the web page: daily operations', function () {
       await eventually('the old disk', 60_000, async () =>
         assert.equal(await muster(`file pull db-restored/root/note - -n ${namespace}`), 'kept\n'),
       );
+      await muster(`rebuild db-restored --force -n ${namespace}`);
+      await visit.open(`trashitems?ns=${namespace}&q=reason:rebuilt`);
+      await visit.press(/^Swap /);
+      await visit.fill(/^Type/, 'db-restored');
+      await visit.press(/swap$/i);
+      await visit.find('link', 'db-restored', visit.find('region', 'Result')).waitFor();
+      assert.equal(await muster(`file pull db-restored/root/note - -n ${namespace}`), 'kept\n');
       await muster(`delete db-restored --force -n ${namespace}`);
     });
 

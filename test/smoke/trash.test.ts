@@ -181,7 +181,7 @@ describe('smoke: the trash of a new cluster', function () {
       },
     );
     const events = await cluster().kubectl(['get', 'events', '--field-selector', 'reason=Dropped']);
-    assert.match(events, /undone cannot be restored any more: pool small is short of space/);
+    assert.match(events, /junk cannot be restored any more: pool small is short of space/);
   });
 
   it('gives an overwritten instance its address, although its MAC address changes', async () => {

@@ -65,7 +65,7 @@ export interface OperationSpec {
    */
   cancel?: boolean | undefined;
   /**
-   * The operation fails if it has not finished this long after its creation. Default 86400 (one day).
+   * The operation fails if it has not finished this long after its creation. Default 86400 (one day), or a week once it copies disks.
    */
   timeoutSeconds?: number | undefined;
   /**

@@ -40,3 +40,12 @@ function isDeletion({ spec }: TrashItem): boolean {
 function measureDelayMs(root: TrashItem, item: TrashItem): number {
   return Date.parse(item.spec.erasedAt) - Date.parse(root.spec.erasedAt);
 }
+
+/** The `spec.group` of the volumes that the healing of this instance has left behind. */
+export function nameStrayGroup(instance: string): string {
+  return `healing-of-${instance}`;
+}
+
+export function isHealedWith(root: TrashItem, item: TrashItem): boolean {
+  return item.spec.group === nameStrayGroup(root.spec.of.name) && isCompanion(root, item);
+}

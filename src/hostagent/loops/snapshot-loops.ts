@@ -1,8 +1,11 @@
 import { join } from 'node:path';
 import { allowsPrivileged } from '../../api/instance/host-access.ts';
 import { clusterName } from '../../api/names.ts';
+import { keyOf } from '../../api/resource.ts';
+import { findSource } from '../../api/storage/snapshot-source.ts';
 import { describeError } from '../../base/describe-error.ts';
-import { initialKeys, ownKeys } from '../../runtime/key-stream.ts';
+import type { Informer } from '../../runtime/informer.ts';
+import { initialKeys, ownKeys, KeyStream, mergeKeys, relatedKeys } from '../../runtime/key-stream.ts';
 import type { WorkQueue } from '../../runtime/work-queue.ts';
 import type { AgentInformers } from '../informers.ts';
 import type { InstanceDisks } from '../instance/disk/instance-disks.ts';
@@ -12,6 +15,7 @@ import { BackupCommands, type PendingCommand } from '../snapshot/backup-commands
 import { createSnapshotAgent } from '../snapshot/snapshot-agent.ts';
 import { SnapshotGroups } from '../snapshot/snapshot-groups.ts';
 import type { SourceDiskDeps } from '../snapshot/source-disk.ts';
+import type { DiskOwner } from '../trash/build-item.ts';
 import { queueOf, type LoopDeps } from './loop.ts';
 
 /** One loop takes and deletes snapshots. The other runs the "after" commands of backups that were interrupted. */
@@ -61,8 +65,21 @@ export function createSnapshotLoops(
     );
     return [];
   });
+  // A swap can bring back snapshots that were reported as lost.
+  const onSwap = <T extends DiskOwner>(owners: Informer<T>): KeyStream =>
+    relatedKeys(owners, ({ before, after }) =>
+      before?.status?.swap?.phase === after?.status?.swap?.phase
+        ? []
+        : snapshots
+            .list()
+            .filter((one) => findSource(one)?.uid === after?.metadata.uid)
+            .map(keyOf),
+    );
   return {
-    snapshots: { queue: snapshotQueue, keys: ownKeys(snapshots) },
+    snapshots: {
+      queue: snapshotQueue,
+      keys: mergeKeys(ownKeys(snapshots), onSwap(informers.instances), onSwap(informers.volumes)),
+    },
     backupCommands: { queue: commandQueue, keys: initialKeys(interrupted) },
   };
 }

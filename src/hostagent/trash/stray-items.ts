@@ -3,7 +3,7 @@ import type { TrashItem } from '../../api/generated/trash-item.ts';
 import { listDiscards } from '../../api/healing/strays.ts';
 import { nameDiskOf } from '../../api/storage/disk-names.ts';
 import { snapshotSources } from '../../api/storage/snapshot-source.ts';
-import { isCompanion } from '../../api/storage/trash-companions.ts';
+import { isHealedWith } from '../../api/storage/trash-companions.ts';
 import { isStrayItem, readManifest } from '../../api/storage/trash.ts';
 import { dropTrashItem } from '../../runtime/drop-trash-item.ts';
 import type { Informer } from '../../runtime/informer.ts';
@@ -56,7 +56,7 @@ export class StrayItems {
     const all = await this.#readAll();
     const roots = all.filter(({ item }) => item.spec.of.kind === 'Instance');
     const alone = all.filter(
-      (one) => !roots.includes(one) && !roots.some((root) => isPartOf(root.item, one.item)),
+      (one) => !roots.includes(one) && !roots.some((root) => isHealedWith(root.item, one.item)),
     );
     const describe = ({ item: { spec } }: StrayRecord) => ({
       id: spec.disk,
@@ -109,7 +109,7 @@ export class StrayItems {
   async #discard(root: TrashItem, signal: AbortSignal): Promise<void> {
     const all = this.#deps.trash.list();
     const isOnlyOwn = (item: TrashItem): boolean =>
-      isPartOf(root, item) && !all.some((other) => other !== root && isPartOf(other, item));
+      isHealedWith(root, item) && !all.some((other) => other !== root && isHealedWith(other, item));
     if (root.metadata.deletionTimestamp !== undefined) return;
     for (const item of [...all.filter(isOnlyOwn), root])
       await dropTrashItem(this.#deps, item, undefined, signal);
@@ -135,13 +135,4 @@ export class StrayItems {
     await this.#deps.records.put(record.item.spec.disk, record);
     this.#deps.onChange(record.item.spec.disk);
   }
-}
-
-/** The `spec.group` of the volumes that the healing of this instance has left behind. */
-export function nameStrayGroup(instance: string): string {
-  return `healing-of-${instance}`;
-}
-
-function isPartOf(root: TrashItem, item: TrashItem): boolean {
-  return item.spec.group === nameStrayGroup(root.spec.of.name) && isCompanion(root, item);
 }

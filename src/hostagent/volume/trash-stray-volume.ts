@@ -1,8 +1,8 @@
 import { storageVolumes } from '../../api/generated/resources.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
 import { parseKey } from '../../api/resource.ts';
+import { nameStrayGroup } from '../../api/storage/trash-companions.ts';
 import type { AgentTools } from '../agent-tools.ts';
-import { nameStrayGroup } from '../trash/stray-items.ts';
 import { describeFormer, findSwapAway } from '../trash/swap-disk.ts';
 import { Trash } from '../trash/trash.ts';
 import { keyOfVolumeId } from './volume-id.ts';

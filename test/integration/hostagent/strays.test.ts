@@ -26,6 +26,7 @@ import { MemoryClusterApi } from '../../support/controllers/memory-cluster-api.t
 import { FakeClock } from '../../support/fake-clock.ts';
 import { Drains } from '../../../src/hostagent/instance/drain/drains.ts';
 import { LivenessProbes } from '../../../src/hostagent/instance/liveness/liveness-probes.ts';
+import { noTrash } from '../../support/no-trash.ts';
 
 const nothing = { attach: () => Promise.reject(new Error('nothing is started here')) };
 const signal = new AbortController().signal;
@@ -100,6 +101,7 @@ describe('hostagent/instance/look-after-strays, with a disk that comes and goes'
       logger: silentLogger,
       random: () => 0,
       events,
+      trash: noTrash,
       restarts: createRestartPolicy(),
       driver,
       drains: new Drains({ clock, events, driver, forwards: empty, networks: empty }),

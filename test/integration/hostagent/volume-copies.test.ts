@@ -18,9 +18,10 @@ import { volumeIdOf } from '../../../src/hostagent/volume/volume-id.ts';
 import type { VolumeRecord } from '../../../src/hostagent/volume/volume-record.ts';
 import { buildInstance, buildVolume, neverAborted as signal } from '../../support/build-objects.ts';
 import { MemoryClusterApi } from '../../support/controllers/memory-cluster-api.ts';
+import { noTrash } from '../../support/no-trash.ts';
 
 describe('hostagent/volume/volume-copies', () => {
-  it('lets no move overwrite the volume of a stray, until that is discarded', async () => {
+  it('lets no move overwrite the volume of a stray', async () => {
     await using directory = await mkdtempDisposable(join(tmpdir(), 'muster-copies-'));
     // It was healed away from b with web, and another instance brings it back.
     const volume = buildVolume('data', {
@@ -46,7 +47,6 @@ describe('hostagent/volume/volume-copies', () => {
       store: { find: () => Promise.resolve(undefined) },
       jobs: createJobs({ maxAtOnce: 1, signal }),
     });
-    const strays = new Set(['default_web']);
     const ignore = () => undefined;
     const copies = new VolumeCopies({
       clock,
@@ -61,7 +61,7 @@ describe('hostagent/volume/volume-copies', () => {
       strays: new StrayVolumes([]),
       isDiscarded: () => false,
       isMounted: () => assert.fail(),
-      knowsInstance: (hostName) => Promise.resolve(strays.has(hostName)),
+      trash: { ...noTrash, keepDisplaced: () => assert.fail() },
       openRemoteSource: () => ({
         source: ({ kind }) =>
           Readable.from([kind === 'offer' ? Buffer.from('{"snapshots":[]}') : packTexts([], 0)]),
@@ -73,8 +73,5 @@ describe('hostagent/volume/volume-copies', () => {
 
     await assert.rejects(receive(), /may be newer than the volume/);
     assert.notEqual(await disks.find('local', name, signal), undefined);
-    strays.clear();
-    await receive();
-    assert.equal(await disks.find('local', name, signal), undefined);
   });
 });

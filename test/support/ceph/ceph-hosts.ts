@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
-import { findProcessesOf, sendSignal, waitUntilGone } from '../../../scripts/lab/processes.ts';
 import { systemClock as clock } from '../../../src/base/clock.ts';
 import { silentLogger } from '../../../src/base/logger.ts';
 import { createCommandBroker } from '../../../src/hostagent/exec/command-broker.ts';
 import { createHost, type Host } from '../../../src/hostagent/host.ts';
 import type { PoolRef, PoolSettings, StorageStep } from '../../../src/hostagent/storage/driver.ts';
 import type { PowerCutWorld } from '../contracts/power-cut-contract.ts';
+import { killClients } from '../contracts/power-cut-contract.ts';
 import { testUsers } from './ceph-users.ts';
 import { startCeph } from './ceph.ts';
 import { createTestHost, eventually } from '../host/test-host.ts';
@@ -111,16 +111,9 @@ export function useCephHosts(driverName: 'ceph' | 'cephfs', name: string = drive
     });
   }
 
-  /** The member loses its clients, with all that they have not sent. */
   function describeCut(): PowerCutWorld {
     const world = describePool('power')();
-    const cutPower = async () => {
-      for (const client of await findProcessesOf(world.test.dataDir)) {
-        await sendSignal(client, 'SIGKILL');
-        await waitUntilGone(client, 5_000);
-      }
-    };
-    return { ...world, commands: open().commands, cutPower };
+    return { ...world, commands: open().commands, cutPower: () => killClients(world.test.dataDir) };
   }
 
   return { open, describeCut, describeKilled, describePool };

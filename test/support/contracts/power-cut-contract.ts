@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { findProcessesOf, sendSignal, waitUntilGone } from '../../../scripts/lab/processes.ts';
 import type { StorageStep, VolumeImage, VolumeOrigin } from '../../../src/hostagent/storage/driver.ts';
 import type { KilledWorld } from './killed-member.ts';
 
@@ -119,4 +120,12 @@ export function cutFile(file: string, close: string): string {
 /** Returns a script that unmounts all below a directory. */
 export function unmountBelow(directory: string): string {
   return `grep -o ' ${directory}/[^ ]*' /proc/mounts | sort -r | xargs -r umount`;
+}
+
+/** For a pool on a server: the member with this data directory loses its clients, with all that they have not sent. */
+export async function killClients(dataDir: string): Promise<void> {
+  for (const client of await findProcessesOf(dataDir)) {
+    await sendSignal(client, 'SIGKILL');
+    await waitUntilGone(client, 5_000);
+  }
 }

@@ -4,18 +4,9 @@ import { usePrompt } from '../clients/prompt.ts';
 import type { TestCluster } from '../cluster.ts';
 import { eventually } from '../eventually.ts';
 
-/** Erases the disks of an instance on n2 in each way, and brings them back. Leaves the trash off and empty. */
+/** Erases the disks of an instance on n2 in each way, and brings them back. Leaves the trash empty. */
 export function itUsesTheTrash(cluster: () => TestCluster, pools: Record<'root' | 'volume', string>): void {
   const { muster, inside } = usePrompt(cluster);
-  const setTrash = (trash: object | null) =>
-    cluster().kubectl([
-      'patch',
-      'cluster',
-      'cluster',
-      '--type=merge',
-      '-p',
-      JSON.stringify({ spec: { trash } }),
-    ]);
   const untilItems = (count: number) =>
     eventually(`${count} items`, 120_000, async () =>
       assert.equal((await cluster().list(trashItems)).length, count),
@@ -26,7 +17,7 @@ export function itUsesTheTrash(cluster: () => TestCluster, pools: Record<'root' 
     );
 
   it('brings a deleted instance and its volume back from the trash, with their snapshots', async () => {
-    await setTrash({ retentionHours: 24 });
+    await muster('trash purge --all --yes');
     await muster(`volume create ${pools.volume} kept --target n2`);
     await muster(`launch busybox undone --target n2 --storage ${pools.root} -v kept:/kept`);
     await inside('undone', 'echo early | tee /kept/mark >/mark; sync');
@@ -55,6 +46,5 @@ export function itUsesTheTrash(cluster: () => TestCluster, pools: Record<'root' 
     await muster(`volume delete --purge ${pools.volume} kept`);
     await muster('trash purge --all --yes');
     await untilItems(0);
-    await setTrash(null);
   });
 }

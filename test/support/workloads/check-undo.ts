@@ -26,8 +26,10 @@ export async function checkUndo(
   await muster(`launch busybox undone --storage ${pool}`);
   await muster('trash restore --instance undone --overwrite');
   assert.equal(await muster('exec undone -- cat /mark'), 'kept\n');
-  await muster('exec undone -- sh -c', writeRandom(100));
-  await muster('restore undone early');
+  assert.match(await muster('info undone'), /early/);
+  await muster(`launch busybox junk --storage ${pool}`);
+  await muster('exec junk -- sh -c', writeRandom(100));
+  await muster('delete --force junk');
   const [small] = await eventually('a small and a large item', 120_000, async () => {
     const items = await listItems();
     const [less = NaN, more = NaN] = items.map(({ status }) => status?.usedBytes);

@@ -3,6 +3,7 @@ import { mkdir, readdir } from 'node:fs/promises';
 import path from 'node:path';
 import { runCommand } from '../../../scripts/lab/run-command.ts';
 import { images, instances, snapshots, storageVolumes } from '../../../src/api/generated/resources.ts';
+import { nameDiskOf } from '../../../src/api/storage/disk-names.ts';
 import { usePrompt } from '../clients/prompt.ts';
 import type { TestCluster } from '../cluster.ts';
 import { eventually } from '../eventually.ts';
@@ -29,11 +30,7 @@ export function useImports(cluster: () => TestCluster) {
     /** Where the files of an instance are on the member. */
     findRoot: async (name: string, pool = 'fast'): Promise<string> => {
       const directory = path.join(cluster().lab.member(1).dataDirectory, 'pools', pool, 'instances');
-      const found = (await readdir(directory)).filter((entry) =>
-        new RegExp(`^default_${name}_[^.@]*$`).test(entry),
-      );
-      assert.equal(found.length, 1, String(await readdir(directory)));
-      return path.join(directory, ...found, 'rootfs');
+      return path.join(directory, nameDiskOf(await cluster().get(instances, name)), 'rootfs');
     },
     /** `work` gets the environment for `muster`. No object, temporary file or loop device of it may stay. */
     leavesNothing: async (work: (env: NodeJS.ProcessEnv) => Promise<void>): Promise<void> => {

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import type { Instance, InstanceDevice, InstanceSpec } from '../../../src/api/generated/instance.ts';
 import type { StoragePool } from '../../../src/api/generated/storage-pool.ts';
+import type { TrashItem } from '../../../src/api/generated/trash-item.ts';
 import { nicHwaddr } from '../../../src/api/instance/device-names.ts';
 import type { KubernetesObject, ObjectMeta } from '../../../src/api/meta.ts';
 import { checkSpace } from '../../../src/restore/plan/check-space.ts';
@@ -14,6 +15,7 @@ import {
   buildPool,
   buildProfile,
   buildVolume,
+  buildTrashItem,
 } from '../../support/build-objects.ts';
 
 const gibibyte = 1024 ** 3;
@@ -321,17 +323,29 @@ describe('planRestore', () => {
 });
 
 describe('checkSpace', () => {
-  const check = (one: Case, stagingGibibytes: number) => (): void =>
-    checkSpace(
-      buildFacts(one),
-      plan(one),
-      new Map(['a', 'b'].map((name) => [name, stagingGibibytes * gibibyte])),
-    );
+  const check =
+    (one: Case, stagingGibibytes: number, items: TrashItem[] = []) =>
+    () =>
+      checkSpace(
+        buildFacts(one),
+        plan(one),
+        new Map(['a', 'b'].map((name) => [name, stagingGibibytes * gibibyte])),
+        { items, quotas: [] },
+      );
   const overwrite = { present: [web, volume], overwrite: true };
 
   it('accepts new disks that fit, and stages them one at a time', () => assert.doesNotThrow(check({}, 2)));
   it('adds up the disks of a pool', () =>
     assert.throws(check({ to: { pool: 'small' } }, 9), /in pool small on a: 2\S* ?GiB needed/));
+  it('takes the space of trash items, but not that of a stray', () => {
+    const [stray, item] = (['Stray', 'Deleted'] as const).map((reason) => ({
+      ...buildTrashItem(reason, { reason, pool: 'small', member: 'a' }),
+      status: { usedBytes: 9 * gibibyte },
+    }));
+    assert(stray && item);
+    assert.deepEqual(check({ to: { pool: 'small' } }, 9, [stray, item])(), [item]);
+    assert.throws(check({ to: { pool: 'small' } }, 9, [stray]), /not enough space/);
+  });
   it('refuses a disk that cannot be staged', () =>
     assert.throws(check({}, 1), /for staging in the data directory on a/));
   it('stages all disks of an overwrite at once', () => assert.throws(check(overwrite, 2), /for staging/));

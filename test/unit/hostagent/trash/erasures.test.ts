@@ -1,0 +1,92 @@
+import assert from 'node:assert/strict';
+import { globSync, readFileSync } from 'node:fs';
+import path from 'node:path';
+
+const root = path.join(import.meta.dirname, '../../../..');
+const read = (file: string) => readFileSync(path.join(root, file), 'utf8');
+
+/** The steps that destroy data, the functions that lead to them, and the requests to skip the trash. */
+const destroying = new RegExp(
+  [
+    /(?<!=== |!== )'(deletePool|deleteSnapshot|deleteVolume|rebuildVolume|removeLeftovers|restoreSnapshot)'/,
+    /disks\.(remove|removeSpare)\(/,
+    /(?<!function )\b(deleteTemporary|dropTrashItem|planVolumeRemoval|removeCopy|removeForGood|removeFromHost)\(/,
+    /(?<!readonly )\bpurges?: true/,
+  ]
+    .map(({ source }) => source)
+    .join('|'),
+  'g',
+);
+
+/** The disk has gone to the trash before, or is kept by the step itself. */
+const trash = 'goes to the trash';
+const purge = 'Erase for good';
+/** Its callers are listed. */
+const helper = 'helper';
+const copy = 'the spare copy of a move';
+const dropped = 'When an item is dropped early';
+const failed = 'a failed restore, copy or import';
+const temporary = 'a temporary snapshot';
+
+/** Each call in its file, in order, with the words of undo-a-mistake.md that cover it. */
+const calls: Readonly<Record<string, readonly string[]>> = {
+  'apiserver/verbs/write/delete-options.ts': [purge],
+  'apiserver/verbs/write/record-deletion.ts': ['the original of a finished Transfer'],
+  'cli/doctor/try-vm.ts': ['`muster doctor`'],
+  'cli/import/take-back.ts': [failed],
+  'controllers/member-removal.ts': [dropped],
+  'controllers/trash.ts': [dropped],
+  'hostagent/instance/disk/create-instance-disks.ts': [helper, copy, helper, helper],
+  'hostagent/instance/disk/move-to-pool.ts': [copy, copy],
+  'hostagent/instance/disk/rebuild-disk.ts': [trash],
+  'hostagent/instance/disk/restore-disk.ts': [trash],
+  'hostagent/instance/remove-instance.ts': [trash, copy, helper, helper],
+  'hostagent/instance/strays/look-after-strays.ts': ['`muster stray discard`', copy],
+  'hostagent/instance/strays/trash-stray.ts': [trash],
+  'hostagent/move/arrive.ts': [copy],
+  'hostagent/move/settle-copy.ts': [copy],
+  'hostagent/move/spare-disk.ts': [copy, helper],
+  'hostagent/move/take-up-disk.ts': [copy],
+  'hostagent/reset-host.ts': ['`musterd reset`'],
+  'hostagent/snapshot/snapshot-agent.ts': ['a deleted snapshot or image'],
+  'hostagent/standby/promote-volume.ts': [copy],
+  'hostagent/standby/standby-agent.ts': ['a standby copy that is no longer needed'],
+  'hostagent/storage/plan.ts': ['the leftovers of an interrupted step', helper],
+  'hostagent/storage/pool-agent.ts': ['a pool is deleted'],
+  'hostagent/storage/shared/recover-disk.ts': [temporary],
+  'hostagent/trash/open-content.ts': [temporary],
+  'hostagent/trash/stray-items.ts': ['`muster stray adopt`', '`muster stray discard`'],
+  'hostagent/trash/trash-agent.ts': [dropped, 'for a day', dropped, copy, purge],
+  'hostagent/trash/trash-space.ts': [dropped, dropped],
+  'hostagent/volume/restore-volume.ts': [trash],
+  'hostagent/volume/settle-orphan.ts': ['`muster stray discard`'],
+  'hostagent/volume/volume-agent.ts': [trash],
+  'hostagent/volume/volume-copies.ts': [trash, copy],
+  'operations/advance-operation.ts': [failed],
+  'restore/reconcile-restores.ts': [failed],
+  'restore/run-reception.ts': [failed],
+};
+
+describe("trash: the calls that destroy a user's data", () => {
+  it('are all listed, outside the drivers that carry them out', () => {
+    const isDriver = /^hostagent\/storage\/((?!shared\/)\w+\/|(tree-)?driver\.ts)/;
+    const found = globSync('**/*.ts', { cwd: path.join(root, 'src') })
+      .filter((file) => !isDriver.test(file))
+      .map((file) => [file, read(`src/${file}`).match(destroying)?.length] as const)
+      .filter(([, count]) => count !== undefined);
+    assert.deepEqual(
+      new Map(found),
+      new Map(Object.entries(calls).map(([file, { length }]) => [file, length])),
+    );
+  });
+
+  it('are each covered by the how-to', () => {
+    const page = read('docs/how-to/undo-a-mistake.md');
+    assert.deepEqual(
+      Object.values(calls)
+        .flat()
+        .filter((words) => words !== helper && !page.includes(words)),
+      [],
+    );
+  });
+});
