@@ -1,4 +1,4 @@
-import { ignoreReasons } from '../api/api-error.ts';
+import { ignoreReasons, isApiError } from '../api/api-error.ts';
 import { findCondition } from '../api/conditions.ts';
 import { formatAge } from '../api/formats/human-age.ts';
 import { humanizeBytes } from '../api/formats/quantity.ts';
@@ -98,8 +98,13 @@ export async function restoreTrash(
     ...(metadata.namespace !== namespace && { namespace: systemNamespace }),
   };
   const request = { of, trashItem, to: as === undefined ? undefined : { name: as }, overwrite };
-  const wanted = buildBackupOperation(namespace, request, existing) as Operation; // the server generates its name
-  const created = await clusterApi.create(operations, wanted, signal);
+  const create = (wanted: typeof request): Promise<Operation> =>
+    clusterApi.create(operations, buildBackupOperation(namespace, wanted, existing) as Operation, signal); // the server generates its name
+  const created = await create(request).catch((error: unknown) => {
+    // Release 0.4.0 does not know `withVolumes`, and says which volumes it leaves as they are.
+    if (!isApiError(error, 'BadRequest')) throw error;
+    return create({ ...request, trashItem: { ...trashItem, withVolumes: undefined } });
+  });
   console.error(`restoring ${metadata.name}, which was erased at ${spec.erasedAt}`);
   const notes = await followOperation(connection, created, {});
   if (notes !== '') console.error(`Note: ${plainLine(notes)}`);

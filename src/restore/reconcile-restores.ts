@@ -193,7 +193,7 @@ async function attempt(
 }
 
 function describeNotStarted(cause: string): Outcome {
-  const message = `all disks are restored, but some instances may still be stopped, or outside their set: ${cause}`;
+  const message = `all disks are restored, but some instances may still be stopped, outside their set, or without their restored settings: ${cause}`;
   return { phase: 'Failed', reason: restoreNotStartedReason, message };
 }
 

@@ -6,7 +6,7 @@ import { installZfs } from '../support/guest/zfs-host.ts';
 const guest = useGuestHost();
 before(() => {
   guest.run('modprobe -a loop dm-mod');
-  return installZfs(guest);
+  installZfs(guest);
 });
 
 const closeLvm = 'vgchange -an && losetup -D';

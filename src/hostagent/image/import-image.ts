@@ -173,7 +173,7 @@ async function bring(
   const checkQuota = await readImageQuota(deps.clusterApi, stored, signal);
   let renewedAtBytes = 0;
   const checkSize = (sizeBytes: number): void => {
-    checkQuota?.(sizeBytes);
+    checkQuota(sizeBytes);
     if (sizeBytes - renewedAtBytes < progressBytes) return;
     renewedAtBytes = sizeBytes;
     deadline.renew();

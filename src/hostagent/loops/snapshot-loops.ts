@@ -5,7 +5,7 @@ import { keyOf } from '../../api/resource.ts';
 import { findSource } from '../../api/storage/snapshot-source.ts';
 import { describeError } from '../../base/describe-error.ts';
 import type { Informer } from '../../runtime/informer.ts';
-import { initialKeys, ownKeys, KeyStream, mergeKeys, relatedKeys } from '../../runtime/key-stream.ts';
+import { initialKeys, ownKeys, type KeyStream, mergeKeys, relatedKeys } from '../../runtime/key-stream.ts';
 import type { WorkQueue } from '../../runtime/work-queue.ts';
 import type { AgentInformers } from '../informers.ts';
 import type { InstanceDisks } from '../instance/disk/instance-disks.ts';

@@ -6,7 +6,7 @@ import { readyCondition } from '../../api/report-condition.ts';
 import { keyOf } from '../../api/resource.ts';
 import { nameDiskOf } from '../../api/storage/disk-names.ts';
 import { isStrayItem } from '../../api/storage/trash.ts';
-import { mergeKeys, ownKeys, periodicKeys, relatedKeys, KeyStream } from '../../runtime/key-stream.ts';
+import { mergeKeys, ownKeys, periodicKeys, relatedKeys, type KeyStream } from '../../runtime/key-stream.ts';
 import type { WorkQueue } from '../../runtime/work-queue.ts';
 import type { HostAgentDeps } from '../host-agent-deps.ts';
 import type { AgentInformers } from '../informers.ts';

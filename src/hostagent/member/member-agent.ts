@@ -12,7 +12,7 @@ import { hostCheckTypes } from '../../base/host-checks/host-check.ts';
 import { isIsolated } from '../../base/isolation.ts';
 import type { Informer, InformerChange } from '../../runtime/informer.ts';
 import { commitDraft, say, type AgentTools, type Reconcile } from '../agent-tools.ts';
-import { StrayItems } from '../trash/stray-items.ts';
+import { type StrayItems } from '../trash/stray-items.ts';
 import type { StrayVolumes } from '../volume/stray-volumes.ts';
 import type { StrayList } from '../instance/strays/stray-list.ts';
 import { diskCondition, diskSayings, type DatabaseDisk } from './database-disk.ts';

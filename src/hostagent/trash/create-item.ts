@@ -1,8 +1,9 @@
 import { ignoreReasons, isApiError } from '../../api/api-error.ts';
+import { namespaces } from '../../api/builtin.ts';
 import { trashItems } from '../../api/generated/resources.ts';
 import type { TrashItem } from '../../api/generated/trash-item.ts';
 import { systemNamespace } from '../../api/names.ts';
-import { nameOrphanedItem } from '../../api/storage/trash.ts';
+import { nameOrphanedItem, isStrayItem, readManifest } from '../../api/storage/trash.ts';
 import type { ClusterApi } from '../../runtime/cluster-api.ts';
 
 /** Creates the item once. If its namespace is gone or being deleted, the item goes to the administrators. */
@@ -13,12 +14,26 @@ export async function createItem(
 ): Promise<void> {
   const create = (one: TrashItem) =>
     clusterApi.create(trashItems, one, signal).catch(ignoreReasons('AlreadyExists'));
-  await create(item).catch((error: unknown) => {
-    const isTerminating =
-      isApiError(error) &&
-      error.status.details?.causes?.some(({ reason }) => reason === 'NamespaceTerminating');
-    if (isTerminating !== true && !isApiError(error, 'NotFound')) throw error;
-    const name = nameOrphanedItem(item.spec.of.namespace, item.metadata.name);
-    return create({ ...item, metadata: { ...item.metadata, namespace: systemNamespace, name } });
-  });
+  const name = nameOrphanedItem(item.spec.of.namespace, item.metadata.name);
+  const orphaned = { ...item, metadata: { ...item.metadata, namespace: systemNamespace, name } };
+  await create((await isOfFormerNamespace(clusterApi, item, signal)) ? orphaned : item).catch(
+    (error: unknown) => {
+      const isTerminating =
+        isApiError(error) &&
+        error.status.details?.causes?.some(({ reason }) => reason === 'NamespaceTerminating');
+      if (isTerminating !== true && !isApiError(error, 'NotFound')) throw error;
+      return create(orphaned);
+    },
+  );
+}
+
+/** A stray can outlive its namespace, and a later one of that name may be another tenant's. */
+async function isOfFormerNamespace(
+  clusterApi: ClusterApi,
+  item: TrashItem,
+  signal: AbortSignal,
+): Promise<boolean> {
+  if (!isStrayItem(item)) return false;
+  const home = await clusterApi.get(namespaces, { name: item.spec.of.namespace }, signal);
+  return (readManifest(item).metadata.creationTimestamp ?? '') < (home?.metadata.creationTimestamp ?? '');
 }

@@ -1,7 +1,7 @@
 import type { Member, MemberStatusStray, MemberStatusStrayVolume } from '../../api/generated/member.ts';
 import type { TrashItem } from '../../api/generated/trash-item.ts';
 import { listDiscards } from '../../api/healing/strays.ts';
-import { nameDiskOf } from '../../api/storage/disk-names.ts';
+import { nameDiskOf, volumeName } from '../../api/storage/disk-names.ts';
 import { snapshotSources } from '../../api/storage/snapshot-source.ts';
 import { isHealedWith } from '../../api/storage/trash-companions.ts';
 import { isStrayItem, readManifest } from '../../api/storage/trash.ts';
@@ -10,6 +10,7 @@ import type { Informer } from '../../runtime/informer.ts';
 import type { WorkResult } from '../../runtime/work-queue.ts';
 import type { AgentTools } from '../agent-tools.ts';
 import type { InstanceDisks } from '../instance/disk/instance-disks.ts';
+import { ownerOfVolume } from '../instance/names.ts';
 import { evaluateStray } from '../instance/strays/evaluate-stray.ts';
 import type { RecordStore } from '../record-store.ts';
 import type { DiskOwner } from './build-item.ts';
@@ -25,7 +26,7 @@ export interface StrayRecord {
 
 interface StrayItemsDeps extends Pick<AgentTools, 'clusterApi' | 'events' | 'memberName'> {
   readonly records: RecordStore<StrayRecord>;
-  readonly disks: Pick<InstanceDisks, 'has'>;
+  readonly disks: Pick<InstanceDisks, 'changeSnapshot' | 'has' | 'isBusy'>;
   readonly members: Pick<Informer<Member>, 'get'>;
   readonly trash: Pick<Informer<TrashItem>, 'list'>;
   readonly onChange: (disk: string) => void;
@@ -91,6 +92,12 @@ export class StrayItems {
     if (isAdopted || !(await disks.has(spec.pool, disk, signal))) {
       // This erases nothing, because the disk has an owner.
       if (isAdopted && stored !== undefined) await dropTrashItem(deps, stored, undefined, signal);
+      if (
+        isAdopted &&
+        (current.status?.member ?? memberName) !== memberName &&
+        !(await this.#rename(record, signal))
+      )
+        return { recheckMs: 500 };
       await records.remove(disk);
       deps.onChange(disk);
       return undefined;
@@ -104,6 +111,29 @@ export class StrayItems {
     const { reason } = evaluateStray(facts, current);
     if (reason !== record.reason) await this.#put({ ...record, reason });
     return later;
+  }
+
+  /** Another member's copy was adopted, so this one must free the name. Returns false while that is under way. */
+  async #rename({ item, manifest }: StrayRecord, signal: AbortSignal): Promise<boolean> {
+    const { disks, memberName } = this.#deps;
+    const { disk: volume, pool } = item.spec;
+    const to = volumeName(ownerOfVolume(volume), `${volume} ${memberName} ${item.spec.erasedAt}`);
+    if (disks.isBusy(volume)) return false;
+    if (await disks.has(pool, volume, signal)) {
+      disks.changeSnapshot(
+        pool,
+        { action: 'renameVolume', volume, to },
+        { doing: 'renaming a stray', wake: () => undefined },
+      );
+      return false;
+    }
+    const metadata = { ...item.metadata, name: item.metadata.name.slice(0, -8) + to.slice(-8) };
+    await this.#put({
+      item: { ...item, metadata, spec: { ...item.spec, disk: to } },
+      manifest,
+      reason: 'PlacedElsewhere',
+    });
+    return true;
   }
 
   async #discard(root: TrashItem, signal: AbortSignal): Promise<void> {

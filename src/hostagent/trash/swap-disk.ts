@@ -4,7 +4,7 @@ import type { AgentTools } from '../agent-tools.ts';
 import type { InstanceDisks } from '../instance/disk/instance-disks.ts';
 import type { DiskOwner } from './build-item.ts';
 import { renameFromTrash } from './open-content.ts';
-import { type Displacement, Trash } from './trash.ts';
+import { type Displacement, type Trash } from './trash.ts';
 
 export interface SwapDeps extends Pick<AgentTools, 'memberName'> {
   readonly disks: Pick<InstanceDisks, 'changeSnapshot' | 'has' | 'isBusy' | 'listSnapshots'>;
@@ -29,16 +29,19 @@ export async function swapDisk(
 ): Promise<InstanceStatusSwap['phase']> {
   const { id, disk, pool, member = memberName } = swap;
   const volume = nameDiskOf(owner);
-  // The instance was healed meanwhile, away from the item.
-  if (member !== memberName) return 'Failed';
+  // The instance was healed meanwhile, away from the item, or has the item's disk already.
+  if (member !== memberName || disk === volume) return 'Failed';
   if (disks.isBusy(disk) || disks.isBusy(volume)) return 'Requested';
   if (!(await disks.has(pool, disk, signal)))
     return (await disks.has(pool, volume, signal)) ? 'Done' : 'Failed';
+  // The item must not be erased with an object that has not got it yet.
+  const hasBegun = swap.from === undefined && !(await disks.has(pool, volume, signal));
+  if (owner.metadata.deletionTimestamp !== undefined && !hasBegun) return 'Failed';
   const how = {
     reason: 'Restored',
     erasedBy: swap.by,
     group: id,
-    renameBy: `${id} on ${memberName}`,
+    renameBy: id,
     leavesSnapshots: true,
   } as const;
   if (await trash.keepDisplaced(describeFormer(owner, swap), { pool, volume, sizeBytes }, how, signal))

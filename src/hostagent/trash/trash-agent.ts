@@ -71,6 +71,13 @@ async function awaitRestore(
 ): Promise<WorkResult | undefined> {
   const restore = await deps.clusterApi.get(backupRestores, { name }, signal);
   if (restore !== undefined && !isRestoreFinished(restore)) return later;
+  // The restore was interrupted after it had given the disk to an object.
+  const isUsedUp =
+    restore?.status?.committed === true &&
+    stored.status?.disk !== undefined &&
+    (await findOwner(deps, stored.status.disk, signal)) !== undefined;
+  if (isUsedUp && stored.metadata.deletionTimestamp === undefined)
+    return dropTrashItem(deps, stored, undefined, signal);
   await commitStatus(deps, resource, stored, { reservedBy: undefined }, signal);
   return undefined;
 }

@@ -13,6 +13,7 @@ import { Turns } from '../../base/turns.ts';
 import { dropTrashItem } from '../../runtime/drop-trash-item.ts';
 import { type AgentTools, uidOf } from '../agent-tools.ts';
 import type { InstanceDisks } from '../instance/disk/instance-disks.ts';
+import { namespaceOfVolume } from '../instance/names.ts';
 import type { PoolUsage } from '../storage/driver.ts';
 import { type SpaceNeed, measureShortage, readAvailableBytes } from '../storage/shortage.ts';
 
@@ -20,6 +21,14 @@ export interface TrashSpaceDeps extends Pick<AgentTools, 'clock' | 'clusterApi' 
   readonly disks: Pick<InstanceDisks, 'isBusy' | 'measure' | 'measureVolume' | 'releaseSpace'>;
   /** The items in this pool that this member manages. */
   readonly listItems: (pool: string) => readonly TrashItem[];
+}
+
+interface Demand {
+  readonly cause: string;
+  /** Returns how many bytes are missing. */
+  readonly findLack: (usage: PoolUsage, trashBytes: number) => number;
+  /** The namespace whose items may be dropped. By default, any. */
+  readonly only?: string | undefined;
 }
 
 const pollMs = 200;
@@ -55,29 +64,29 @@ export class TrashSpace {
     for (const item of listSurplus(deps.listItems(pool).filter(isDroppable)))
       await dropTrashItem(deps, item, `pool ${pool} has too many items of this namespace`, signal);
     if (!isShort) return;
-    while (await this.#dropOne(pool, 'is short of space', measureShortage, signal)) signal.throwIfAborted();
+    while (await this.#dropOne(pool, { cause: 'is short of space', findLack: measureShortage }, signal))
+      signal.throwIfAborted();
   }
 
   /** Frees space for a disk that did not fit. Returns false if the trash cannot help. */
-  async reclaim(pool: string, need: SpaceNeed, signal: AbortSignal): Promise<boolean> {
+  async reclaim(pool: string, volume: string, need: SpaceNeed, signal: AbortSignal): Promise<boolean> {
     const { disks } = this.#deps;
+    // A disk without a size may never fit. It gets the space of other namespaces only if the pool is seen to be short.
+    const isProven = need !== 'unknown' || measureShortage(await disks.measure(pool, signal)) > 0;
+    const only = isProven ? undefined : namespaceOfVolume(volume);
     const findLack = (usage: PoolUsage, trashBytes: number): number => {
       if (need === 'unknown') return 1;
       const lackBytes = need - readAvailableBytes(usage);
       return lackBytes > trashBytes ? 0 : lackBytes;
     };
-    if (!(await this.#dropOne(pool, 'needs the space for a new disk', findLack, signal))) return false;
+    if (!(await this.#dropOne(pool, { cause: 'needs the space for a new disk', findLack, only }, signal)))
+      return false;
     await this.#waitForErasures(pool, signal);
     await disks.releaseSpace(pool, signal);
     return true;
   }
 
-  #dropOne(
-    pool: string,
-    cause: string,
-    findLack: (usage: PoolUsage, trashBytes: number) => number,
-    signal: AbortSignal,
-  ): Promise<boolean> {
+  #dropOne(pool: string, { cause, findLack, only }: Demand, signal: AbortSignal): Promise<boolean> {
     const { clock, clusterApi, disks, listItems } = this.#deps;
     return this.#turns.take(pool, signal, async () => {
       if (!listItems(pool).some(isDroppable) || findLack(await disks.measure(pool, signal), Infinity) <= 0)
@@ -88,7 +97,9 @@ export class TrashSpace {
       // An item that cannot be measured must not keep the pool full.
       for (const item of listItems(pool).filter(isDroppable))
         measured.push(await this.measure(item, signal).catch(() => item));
-      const items = measured.filter(isDroppable);
+      const items = measured.filter(
+        (one) => isDroppable(one) && (only ?? one.spec.of.namespace) === one.spec.of.namespace,
+      );
       const quotas = await clusterApi.list<StorageQuota>(resourceQuotas, {}, signal);
       const [item] = chooseDrops(
         items,

@@ -22,7 +22,7 @@ import { ownerOfVolume, volumeName } from '../instance/names.ts';
 import { locateSnapshot } from '../snapshot/locate-snapshot.ts';
 import { buildItem, isTemporary, type DiskOwner, type Erasure } from './build-item.ts';
 import { createItem } from './create-item.ts';
-import { StrayItems } from './stray-items.ts';
+import { type StrayItems } from './stray-items.ts';
 
 export interface TrashDeps extends Pick<AgentTools, 'clock' | 'clusterApi' | 'events' | 'memberName'> {
   readonly clusters: Pick<Informer<Cluster>, 'get'>;

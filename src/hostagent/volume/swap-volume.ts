@@ -42,13 +42,11 @@ export async function swapVolume(
     signal,
   );
   if (phase === 'Requested') return underWay;
-  const { contentType } = stored.spec;
   if (phase === 'Done')
     await records.put(id, {
       pool: swap.pool,
       isMade: true,
       sizeBytes: swap.sizeBytes,
-      contentType,
       epoch,
       restored,
     });

@@ -4,7 +4,7 @@ import { parseKey } from '../../api/resource.ts';
 import { nameStrayGroup } from '../../api/storage/trash-companions.ts';
 import type { AgentTools } from '../agent-tools.ts';
 import { describeFormer, findSwapAway } from '../trash/swap-disk.ts';
-import { Trash } from '../trash/trash.ts';
+import { type Trash } from '../trash/trash.ts';
 import { keyOfVolumeId } from './volume-id.ts';
 import type { VolumeRecord } from './volume-record.ts';
 
@@ -52,13 +52,13 @@ export function trashStrayVolume(
 }
 
 /** The record has only a hash of the uid, so the ID stands in for that. */
-function describeLost(id: string, { pool, sizeBytes, contentType }: VolumeRecord): StorageVolume {
+function describeLost(id: string, { pool, sizeBytes, contentType, createdAt }: VolumeRecord): StorageVolume {
   const { apiVersion, kind } = storageVolumes;
   const size = sizeBytes === undefined ? undefined : `${sizeBytes}B`;
   return {
     apiVersion,
     kind,
-    metadata: { ...parseKey(keyOfVolumeId(id)), uid: id },
+    metadata: { ...parseKey(keyOfVolumeId(id)), uid: id, ...(createdAt && { creationTimestamp: createdAt }) },
     spec: { pool, size, contentType },
   };
 }

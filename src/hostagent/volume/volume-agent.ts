@@ -226,6 +226,7 @@ async function ensureRecord(
     pool,
     isMade: true,
     sizeBytes,
+    createdAt: stored.metadata.creationTimestamp,
     contentType: spec.contentType,
     // Until a restore Operation is reported as done, only this record shows that the restore has happened.
     restored: findErasing(stored) === undefined ? lastRestoreOf(stored, known) : known?.restored,
@@ -236,7 +237,7 @@ async function ensureRecord(
     isNews ||
     before.arrivesWith !== undefined ||
     before.epoch !== record.epoch ||
-    before.contentType !== record.contentType
+    before.createdAt === undefined
   )
     await deps.records.put(id, record);
   if (isNews) recordSize(deps, stored, isMade ? 'Resized' : 'Created');

@@ -16,7 +16,8 @@ export interface VolumeRecord {
   readonly isJoined?: true;
   /** A copy left by a move, whose removal has started. */
   readonly isDiscarded?: true;
-  /** For the manifest of a stray. Absent for a file system. */
+  /** For the manifest of a stray. */
+  readonly createdAt?: string | undefined;
   readonly contentType?: StorageVolumeSpec['contentType'];
   /** The last limit applied. Cleared by a restore, because the snapshot may have had another. */
   readonly sizeBytes?: number | undefined;

@@ -10,7 +10,7 @@ import {
 } from '../../api/storage/trash-drops.ts';
 import { findRootDisk, volumesOf } from '../../reconcilers/instance/devices.ts';
 import { findPool, isVolume, type Disk, findPart } from '../disk-places.ts';
-import { Scenario } from '../scenario.ts';
+import { type Scenario } from '../scenario.ts';
 import { expandIn } from './host-view.ts';
 /** Records the items that new disks push out. Only in a thick pool is it known in advance how much a new disk takes. */
 export function followTrashDrops(scenario: Scenario): void {

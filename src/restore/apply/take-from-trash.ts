@@ -76,7 +76,7 @@ export async function handOverDisk(job: Job, item: TrashItem, planned: PlannedDi
 }
 
 /** Whether an earlier restore has renamed the disk for an object that still exists. */
-async function isTaken({ own }: Job, { spec, status }: TrashItem): Promise<boolean> {
+export async function isTaken({ own }: Job, { spec, status }: TrashItem): Promise<boolean> {
   if (status?.disk === undefined) return false;
   const all = await listAll<Subject>(own, spec.of.kind === 'Instance' ? instances : storageVolumes);
   return all.some((one) => nameDiskOf(one) === status.disk);

@@ -45,6 +45,11 @@ export async function chooseCompanions(
     const existing = findObject(present, storageVolumes, name);
     if (found === undefined) {
       if (existing !== undefined) requireSameHistory(root, existing);
+      const since = existing?.status?.diskSince ?? existing?.metadata.creationTimestamp ?? '';
+      if (Date.parse(since) > Date.parse(root.spec.erasedAt))
+        notes.push(
+          `the trash lacks what volume ${name} held then, and it was recreated or replaced since, so it may not match the root disk`,
+        );
     } else if (existing === undefined || isRenamed || request.overwrite === true)
       items.push(await readItem(job, found.metadata.name));
     else

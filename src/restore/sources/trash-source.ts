@@ -13,7 +13,7 @@ import { isStrayItem, readManifest } from '../../api/storage/trash.ts';
 import { sendContent } from '../../runtime/send-content.ts';
 import { placementMs } from '../apply/deliver-disk.ts';
 import { uploadDisk } from '../apply/stage-disk.ts';
-import { checkSnapshots, handOverDisk } from '../apply/take-from-trash.ts';
+import { checkSnapshots, handOverDisk, isTaken } from '../apply/take-from-trash.ts';
 import { read, waitUntil } from '../client.ts';
 import { findObject, findResource } from '../kinds.ts';
 import { planFromTrash } from '../plan/plan-from-trash.ts';
@@ -77,6 +77,7 @@ async function awaitFirstDisk({ own, restore: { spec } }: Job, { spec: { of } }:
 
 async function check(job: Job, item: TrashItem, planned: PlannedDisk, cluster: ClusterFacts): Promise<void> {
   const { existing, trashItem } = planned;
+  if (await isTaken(job, item)) throw new Error(`another restore has taken ${item.metadata.name}`);
   checkMembers(item, planned.member, cluster);
   if (trashItem !== undefined) await checkSnapshots(job, item, planned, cluster);
   // The controller swaps with its own permissions.

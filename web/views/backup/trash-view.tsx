@@ -63,7 +63,10 @@ async function askToSwap(item: TrashItem): Promise<void> {
   const existing = await readObject<Instance | StorageVolume>(snapshotSources[of.kind], of).catch(
     ignoreReasons('NotFound'),
   );
-  if (existing === undefined) return askToRestore(item);
+  if (existing === undefined) {
+    askToRestore(item);
+    return;
+  }
   const write = toRestore(item, of.name, existing);
   const stopped =
     of.kind === 'Instance'

@@ -3,7 +3,7 @@ import { isHealedSince, isSetBackSince } from '../../../api/healing/run-lease.ts
 import { volumeName } from '../../../api/storage/disk-names.ts';
 import type { RemoveCopyDeps } from '../../move/spare-disk.ts';
 import { describeFormer, findSwapAway, swapRecheckMs } from '../../trash/swap-disk.ts';
-import { type Displacement, Trash } from '../../trash/trash.ts';
+import { type Displacement, type Trash } from '../../trash/trash.ts';
 import { type InstanceRecord, restoreObject } from '../instance-records.ts';
 import { hostNameOf } from '../names.ts';
 import { removeFromHost, removeGuest } from '../remove-instance.ts';

@@ -56,7 +56,7 @@ const calls: Readonly<Record<string, readonly string[]>> = {
   'hostagent/storage/shared/recover-disk.ts': [temporary],
   'hostagent/trash/open-content.ts': [temporary],
   'hostagent/trash/stray-items.ts': ['`muster stray adopt`', '`muster stray discard`'],
-  'hostagent/trash/trash-agent.ts': [dropped, 'for a day', dropped, copy, purge],
+  'hostagent/trash/trash-agent.ts': [dropped, 'for a day', dropped, 'only renamed', copy, purge],
   'hostagent/trash/trash-space.ts': [dropped, dropped],
   'hostagent/volume/restore-volume.ts': [trash],
   'hostagent/volume/settle-orphan.ts': ['`muster stray discard`'],
