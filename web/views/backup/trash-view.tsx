@@ -18,7 +18,7 @@ import { formatSize, spellOut, formatSpan } from '../../model/words.ts';
 import { toCreate, type Write } from '../../model/writes.ts';
 import { checkNewName } from '../../objects/check-name.ts';
 import { fieldColumn, timeColumn } from '../../objects/columns.tsx';
-import { create, askToWrite, commit } from '../../objects/commit.tsx';
+import { askToWrite, commit } from '../../objects/commit.tsx';
 import type { View } from '../../objects/view.ts';
 import { ask } from '../../widgets/ask.tsx';
 import { Ago, Card, Facts } from '../../widgets/parts.tsx';
