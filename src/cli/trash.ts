@@ -90,7 +90,7 @@ export async function restoreTrash(
   );
   if (existing !== undefined && overwrite !== true)
     throw new UsageError(
-      `${nameSource(target)} already exists; pass --as NAME, or --overwrite to replace its disk`,
+      `${nameSource(target)} already exists; ${as === undefined ? 'pass --as NAME, or --overwrite to replace its disk' : 'pass another name to --as'}`,
     );
   const trashItem: OperationSpec['trashItem'] = {
     name: metadata.name,
@@ -180,7 +180,10 @@ async function chooseItem(
   const found =
     own.find(isNamed) ??
     (await fetchItems(connection, systemNamespace).catch(ignoreReasons('Forbidden')))?.find(isNamed);
-  return found ?? refuse(connection, `no item ${word}`);
+  const hint = own.some(({ spec }) => spec.of.name === word)
+    ? ' (pass --instance or --volume before that name)'
+    : '';
+  return found ?? refuse(connection, `no item ${word}${hint}`);
 }
 
 function refuse({ namespace }: ClusterConnection, what: string): never {

@@ -9,7 +9,8 @@ before(() => {
   installZfs(guest);
 });
 
-const closeLvm = 'vgchange -an && losetup -D';
+// The guest has no udev that would remove the device nodes.
+const closeLvm = 'vgchange -an && rm -f /dev/mapper/muster_* && losetup -D';
 for (const [name, driver, settings, close] of [
   ['thin', 'lvm', {}, closeLvm],
   ['thick', 'lvm', { lvm: { provisioning: 'Thick' } }, closeLvm],

@@ -51,7 +51,7 @@ describe('long: moves into Ceph and out of it', function () {
       (words) => runMuster(cluster(), words),
       'shared',
       async (name) => {
-        await inside(name, writeRandom(300));
+        await inside(name, writeRandom(700));
         // Ceph reports its usage every few seconds.
         await elapse(15_000, 'expiry');
         // Lowers the capacity, instead of filling 64 GB.

@@ -10,6 +10,6 @@ export function describeHealed({ disk = 'Image', from, copiedAt = '' }: Instance
     case 'Source':
       return `rolled back to the disk that it had before its move to ${from}`;
     case 'Standby':
-      return `started from its standby copy of ${copiedAt}; later writes are in a stray on ${from}`;
+      return `started from its standby copy of ${copiedAt}; later writes were left in a stray on ${from}`;
   }
 }

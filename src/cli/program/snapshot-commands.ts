@@ -25,7 +25,7 @@ export function addSnapshotCommands(program: Command): void {
   addNamespaced(
     program,
     'restore <instance> <snapshot>',
-    'restore an instance from a snapshot; later changes are lost',
+    'restore an instance from a snapshot; the present disk goes to the trash, if that is on',
   )
     .option('--with-settings', 'also restore the settings that the instance had then')
     .option('--without-volumes', 'restore only the root disk, although the snapshot has volumes')

@@ -60,6 +60,7 @@ export async function followOperation(
   // A copy that runs in this process cannot outlive the process, so every signal cancels such a copy.
   const isLocal = created.metadata.resourceVersion === undefined;
   using interrupt = deferSignals(!isCopy ? [] : isLocal ? endingSignals : ['SIGINT']);
+  using _ = isCopy ? undefined : noteOnInterrupt(`${of.name}: the cluster continues with it`);
   using line = openProgressLine();
   let last = { progress: '', sinceMs: performance.now() };
   const evaluate = (operation: Operation): Operation | undefined => {
@@ -171,4 +172,14 @@ export function deferSignals(
     signal: interrupted.signal,
     [Symbol.dispose]: () => names.forEach((name) => process.off(name, note)),
   };
+}
+
+/** Prints a note before Ctrl-C ends the program. */
+function noteOnInterrupt(note: string): Disposable {
+  const onInterrupt = (): void => {
+    console.error(`\nNote: ${note}`);
+    if (process.listenerCount('SIGINT') === 0) process.kill(process.pid, 'SIGINT');
+  };
+  process.prependOnceListener('SIGINT', onInterrupt);
+  return { [Symbol.dispose]: () => void process.off('SIGINT', onInterrupt) };
 }

@@ -53,7 +53,10 @@ export function createLoops(
   const { places } = host;
   const poolRecords = createRecordStore<PoolRecord>(join(places.records, 'pools'));
   const toldVolumes = new Map<string, readonly string[]>();
+  const isImageKnown = (digest: string): boolean =>
+    informers.images.list().some(({ status }) => status?.digest === digest);
   const disks = createInstanceDisks({
+    isImageKnown,
     isOrphan: (pool, volume) => toldVolumes.get(pool)?.includes(volume) === true,
     isLockStale: createStaleLockCheck(given),
     isInTrash: (volume, pool): boolean => trash.has(volume, pool),
@@ -99,7 +102,7 @@ export function createLoops(
       isReady: () => isCephReady(informers.cephClusters.get(cephName)),
     },
     hasImage: async (digest) => (await host.imageStore.find(digest)) !== undefined,
-    isImageKnown: (digest) => informers.images.list().some(({ status }) => status?.digest === digest),
+    isImageKnown,
     onSevered(volume) {
       const owner = ownerOfVolume(volume);
       if (parseInstanceHostName(owner) === undefined) ofVolumes.queue.add(keyOfVolumeId(volume));

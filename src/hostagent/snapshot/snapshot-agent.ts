@@ -124,7 +124,7 @@ async function keep(
   if (stored.status?.takenAt !== undefined || stored.spec.renamedFrom !== undefined) {
     if (findOwner(deps, stored)?.status?.swap !== undefined) return { recheckMs: trashRecheckMs };
     // A lost snapshot is not taken again, because the new snapshot would silently hold the disk's current content.
-    const message = `it was taken, but is missing from pool ${pool}; it is lost unless its disk comes back`;
+    const message = `it was taken, but is missing from pool ${pool}; it is lost unless its disk comes back, as from the trash`;
     await report(deps, stored, { status: 'False', reason: 'Gone', message, isStalled: true }, signal);
     return { recheckMs: resyncMs };
   }

@@ -121,7 +121,7 @@ async function lookAfter(
         status: 'False',
         reason: 'Failed',
         message: describeError(error),
-        isStalled: isHostError(error, 'NotSupported'),
+        isStalled: isHostError(error, 'NotSupported', 'NoSpace'),
       },
       signal,
     );

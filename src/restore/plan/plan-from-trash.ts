@@ -1,9 +1,14 @@
+import type { Instance } from '../../api/generated/instance.ts';
+import { instances, profiles } from '../../api/generated/resources.ts';
 import type { Snapshot } from '../../api/generated/snapshot.ts';
 import type { TrashItem } from '../../api/generated/trash-item.ts';
+import { shouldRun } from '../../api/instance/should-run.ts';
 import { referToTarget } from '../../api/operation.ts';
 import { nameSource } from '../../api/storage/snapshot-source.ts';
 import { readManifest } from '../../api/storage/trash.ts';
+import { findObject } from '../kinds.ts';
 import type { Item } from '../sources/read-contents.ts';
+import { listVolumeNames } from './adapt-spec.ts';
 import { type Pairing, canHandOver, findSwapObstacle, isElsewhere } from './plan-renames.ts';
 import { planRestore } from './plan-restore.ts';
 import { type Facts, type PlannedDisk, type RestorePlan, type Subject, isInstance } from './restore-plan.ts';
@@ -38,21 +43,46 @@ export function planFromTrash(
     overwritten.length === 0 ? undefined : findSwapObstacle(overwritten, swapping, cluster, snapshots);
   const plan = obstacle === undefined ? swapping : planRestore({ ...cluster, contents });
   const notes =
-    obstacle === undefined ? overwritten.map(describeSwap) : [`it is copied, because ${obstacle}`];
+    obstacle === undefined
+      ? overwritten.map(describeSwap)
+      : [`the disks are copied instead of swapped, because ${obstacle}`];
   const choose = <T extends Subject>(planned: PlannedDisk<T>): PlannedDisk<T> => {
     const { item } = pair(planned);
     if (planned.existing === undefined ? canHandOver({ planned, item }, cluster) : obstacle === undefined)
       return { ...planned, item: undefined, trashItem: item };
     if (item.spec.snapshots?.[0] !== undefined)
-      notes.push(`its disk is copied, so its snapshots stay in trash item ${item.metadata.name}`);
+      notes.push(`the snapshots of ${item.spec.of.name} stay in trash item ${item.metadata.name}`);
     return planned;
+  };
+  const keepStopped = (planned: PlannedDisk<Instance>): PlannedDisk<Instance> => {
+    const shared = findVolumeOfOriginal(planned, cluster);
+    if (shared === undefined) return planned;
+    const { object, original } = planned;
+    notes.push(
+      `${object.metadata.name} is left stopped, because ${original.metadata.name} runs on the same volume ${shared}`,
+    );
+    return { ...planned, object: { ...object, spec: { ...object.spec, running: false } } };
   };
   return {
     ...plan,
     volumes: plan.volumes.map(choose),
-    instances: plan.instances.map(choose),
+    instances: plan.instances.map(keepStopped).map(choose),
     notes: [...notes, ...plan.notes],
   };
+}
+
+/** Returns a volume that an instance restored beside its running namesake would share with it unasked. Two databases would corrupt it. */
+function findVolumeOfOriginal(
+  { object, original }: PlannedDisk<Instance>,
+  { present, request }: Omit<Facts, 'contents'>,
+): string | undefined {
+  const namesake = findObject(present, instances, original.metadata.name);
+  if (request.trashItem?.withVolumes !== true || object.metadata.name === original.metadata.name)
+    return undefined;
+  if (namesake === undefined || !shouldRun(namesake)) return undefined;
+  const listVolumes = ({ spec }: Instance): readonly string[] =>
+    listVolumeNames(spec, (name) => findObject(present, profiles, name));
+  return listVolumes(object).find((name) => listVolumes(namesake).includes(name));
 }
 
 function describeSwap(pairing: Pairing): string {

@@ -110,7 +110,10 @@ function findRelocationObstacle(
       );
     },
   );
-  return tied && `the item is on member ${member}, where instance ${tied.metadata.name} cannot follow`;
+  return (
+    tied &&
+    `the item is on member ${member}, and the placement or a volume of instance ${tied.metadata.name} keeps it elsewhere`
+  );
 }
 
 function findMisfit(

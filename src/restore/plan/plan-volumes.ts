@@ -54,7 +54,9 @@ export class VolumePlanner {
           `the backup lacks volume ${name} of instance ${instance}; create it, and pass --keep-volumes`,
         );
       const target = this.#chooseName(name, instance);
-      if (target !== name) this.notes.push(`volume ${name} exists, so its backup is restored as ${target}`);
+      const source = this.#facts.request.trashItem === undefined ? 'backup' : 'trash item';
+      if (target !== name)
+        this.notes.push(`volume ${name} exists, so its ${source} is restored as ${target}`);
       this.#add(original, target, member ?? locate());
     }
     return member ?? locate();

@@ -30,7 +30,7 @@ export async function checkUndo(
   await muster(`launch busybox junk --storage ${pool}`);
   await muster('exec junk -- sh -c', writeRandom(100));
   await muster('delete --force junk');
-  const [small] = await eventually('a small and a large item', 120_000, async () => {
+  const [small, large] = await eventually('a small and a large item', 120_000, async () => {
     const items = await listItems();
     const [less = NaN, more = NaN] = items.map(({ status }) => status?.usedBytes);
     assert(more - less > 80 * 1024 ** 2, JSON.stringify([less, more]));
@@ -43,6 +43,7 @@ export async function checkUndo(
   assert.deepEqual(
     (await listItems()).map(({ metadata }) => metadata.name),
     [small?.metadata.name],
+    `only the larger of ${small?.status?.usedBytes} and ${large?.status?.usedBytes} bytes is dropped`,
   );
   await muster('delete --force --purge undone');
 }

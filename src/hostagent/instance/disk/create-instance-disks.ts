@@ -36,6 +36,8 @@ export interface InstanceDisksDeps {
   readonly isInTrash?: (volume: string, pool: string) => boolean;
   /** Frees space in the pool for a disk that did not fit. Returns false if it cannot. */
   readonly reclaim?: (pool: string, volume: string, need: SpaceNeed, signal: AbortSignal) => Promise<boolean>;
+  /** Whether an Image has this digest. */
+  readonly isImageKnown?: (digest: string) => boolean;
   /** False while the cluster has members of a release that does not know raw disks. */
   readonly allowsRawDisks?: () => boolean;
   /** Called when a job of this volume has ended. */
@@ -60,6 +62,7 @@ export function createInstanceDisks({
   isLockStale,
   isInTrash = () => false,
   allowsRawDisks = () => true,
+  isImageKnown = () => true,
   reclaim,
   onEnd,
   onTrouble,
@@ -365,7 +368,13 @@ export function createInstanceDisks({
       return driver.measureVolume(pool, volume, signal);
     },
 
-    releaseSpace: (pool, signal) => apply(pool, { action: 'releaseSpace' }, signal),
+    async releaseSpace(pool, signal) {
+      // A restored disk shares all its data with the cached copy of its staged Image.
+      const { images } = await look(await requirePlace(pool), signal);
+      for (const digest of images.filter((one) => !isImageKnown(one)))
+        await apply(pool, { action: 'deleteImage', digest }, signal);
+      await apply(pool, { action: 'releaseSpace' }, signal);
+    },
 
     isShared: async (pool) => isSharedDriver((await records.get(pool))?.driver ?? 'dir'),
 

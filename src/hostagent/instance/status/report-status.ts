@@ -70,11 +70,13 @@ export async function reportStatus(
   const message = failure === undefined ? undefined : describeError(failure);
   const refusal = verdict?.status === 'False' ? verdict : undefined;
   const gathered = await gatherFacts(deps, pass, message, signal);
+  // A copy that does not fit is given up by its Operation, because each retry fills the pool for its other users.
+  const isCopying = stored.spec.from?.kind === 'Snapshot' && pass.observed === undefined;
   const facts: InstanceFacts = {
     ...gathered,
     prepared: findRestartForNetwork(stored, gathered, clock.now()) ?? gathered.prepared,
     refusal,
-    isFailureLasting: isHostError(failure, 'NotSupported'),
+    isFailureLasting: isHostError(failure, 'NotSupported') || (isCopying && isHostError(failure, 'NoSpace')),
   };
   if (message !== undefined && !isTold(stored, message))
     deps.events.record(stored, 'Warning', 'Failed', message);

@@ -66,7 +66,8 @@ export function createCephDriver({ mappingsDirectory, ...deps }: CephDriverDeps)
     list: (pool, signal) => list(on(pool, signal)),
     measure: (pool, signal) => measurePool(on(pool, signal)),
     async measureDisk(pool, { id }, signal) {
-      const answer = await on(pool, signal).rbd(['du', '--format=json', id], wholeDiskMs);
+      // Without --exact, each object that has a byte counts as 4 MiB.
+      const answer = await on(pool, signal).rbd(['du', '--exact', '--format=json', id], wholeDiskMs);
       const { images } = JSON.parse(answer) as { images: { used_size: number }[] }; // the format of rbd(8)
       return unshared(images.reduce((sum, { used_size: bytes }) => sum + bytes, 0));
     },
