@@ -54,19 +54,17 @@ export function planFromTrash(
       notes.push(`the snapshots of ${item.spec.of.name} stay in trash item ${item.metadata.name}`);
     return planned;
   };
-  const keepStopped = (planned: PlannedDisk<Instance>): PlannedDisk<Instance> => {
+  for (const planned of plan.instances) {
     const shared = findVolumeOfOriginal(planned, cluster);
-    if (shared === undefined) return planned;
-    const { object, original } = planned;
-    notes.push(
-      `${object.metadata.name} is left stopped, because ${original.metadata.name} runs on the same volume ${shared}`,
-    );
-    return { ...planned, object: { ...object, spec: { ...object.spec, running: false } } };
-  };
+    if (shared !== undefined)
+      notes.push(
+        `${planned.original.metadata.name} runs on volume ${shared} too; stop one of the two if it holds a database`,
+      );
+  }
   return {
     ...plan,
     volumes: plan.volumes.map(choose),
-    instances: plan.instances.map(keepStopped).map(choose),
+    instances: plan.instances.map(choose),
     notes: [...notes, ...plan.notes],
   };
 }

@@ -119,11 +119,10 @@ describe('cli: undoing with the trash, on simulated hosts', function () {
     await muster('trash purge --all --yes');
   });
 
-  it('does not start a second instance on the volume of the running original', async () => {
+  it('warns of a second instance on the volume of the running original', async () => {
     await muster('rebuild --force db');
-    assert.match(await muster('trash restore --instance db --as twin'), /twin is left stopped/);
-    assert.equal((await untilReady('twin')).status?.state, 'Stopped');
-    await muster('delete --purge twin');
+    assert.match(await muster('trash restore --instance db --as twin'), /db runs on volume data too/);
+    await muster('delete --force --purge twin');
   });
 
   it('keeps what a healed host returns with, through a purge of all items and a move there', async () => {

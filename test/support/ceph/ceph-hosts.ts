@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
+import { runCommand } from '../../../scripts/lab/run-command.ts';
 import { systemClock as clock } from '../../../src/base/clock.ts';
 import { silentLogger } from '../../../src/base/logger.ts';
 import { createCommandBroker } from '../../../src/hostagent/exec/command-broker.ts';
@@ -113,7 +114,21 @@ export function useCephHosts(driverName: 'ceph' | 'cephfs', name: string = drive
 
   function describeCut(): PowerCutWorld {
     const world = describePool('power')();
-    return { ...world, commands: open().commands, cutPower: () => killClients(world.test.dataDir) };
+    async function cutPower() {
+      await killClients(world.test.dataDir);
+      // The metadata server would wait a minute for the lost clients, which is less than a host needs to boot.
+      if (driverName === 'cephfs')
+        await runCommand('ceph', [
+          '--conf',
+          open().ceph.configFile,
+          'tell',
+          'mds.0',
+          'client',
+          'evict',
+          'auth_name=muster-files',
+        ]);
+    }
+    return { ...world, commands: open().commands, cutPower };
   }
 
   return { open, describeCut, describeKilled, describePool };
