@@ -47,6 +47,18 @@ groups:
         labels: { severity: info }
         annotations:
           summary: Member {{ $labels.member }} has updates that wait for a reboot.
+      - alert: MusterClockWrong
+        expr: max by (job, member) (muster_cluster_member_clock_wrong) == 1
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: Member {{ $labels.member }} distrusts its host's clock.
+      - alert: MusterNetworkNotReady
+        expr: max by (job, name) (muster_network_ready) == 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: Network {{ $labels.name }} has failed on a member, or its tunnels lose packets.
       - alert: MusterUpgradePaused
         expr: max by (job) (muster_cluster_upgrade_paused) == 1
         for: 5m
@@ -95,6 +107,12 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: Instance {{ $labels.namespace }}/{{ $labels.name }} is not as its spec wants it.
+      - alert: MusterInstanceDegraded
+        expr: max by (job, namespace, name) (muster_instance_degraded) == 1
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: Instance {{ $labels.namespace }}/{{ $labels.name }} has had an OOM kill, is short of memory or disk space, or has lost lxcfs.
       - alert: MusterReplicatorLagging
         expr: max by (job, namespace, name) (muster_replicator_lagging + muster_replicator_failed) > 0
         for: 15m

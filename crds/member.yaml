@@ -665,7 +665,8 @@ spec:
                         type: string
                 conditions:
                   description: >-
-                    Online is True while the leader receives the member's heartbeats. NeedsReboot: the host has updates that need
+                    Online is True while the leader receives the member's heartbeats. ClockTrusted: the host's clock has not jumped,
+                    or agrees with the majority. NeedsReboot: the host has updates that need
                     a reboot. DiskPressure: the database's disk is nearly full. InstancesBounded: instances cannot use up the
                     memory and processes that the host needs. Strays: the host has instances or volumes that the cluster does not
                     expect there (Unknown after a database recovery, until the host has listed them). SysctlsSufficient,

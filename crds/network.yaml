@@ -796,6 +796,20 @@ spec:
                       firewall:
                         description: Which of this network's traffic a host firewall drops, and how to fix that.
                         type: string
+                      unreachable:
+                        description: The members that this one's probes do not reach through the tunnels, whether or not they are online.
+                        type: array
+                        items:
+                          description: One member.
+                          type: object
+                          required: [member, message]
+                          properties:
+                            member:
+                              description: Its name.
+                              type: string
+                            message:
+                              description: What the probes show, and the likely cause.
+                              type: string
                       bgpPeers:
                         description: The sessions of this member with the routers of spec.bgp.
                         type: array

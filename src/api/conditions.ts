@@ -75,3 +75,8 @@ function saysTheSame(a: Condition, b: Condition): boolean {
     a.observedGeneration === b.observedGeneration
   );
 }
+
+/** Of a Member. */
+export const clockCondition = 'ClockTrusted';
+/** Of an Instance. */
+export const degradedCondition = 'Degraded';

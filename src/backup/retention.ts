@@ -23,7 +23,11 @@ export function listExpired(
 ): readonly BackupLabel[] {
   const { keepDaily = 0, keepWeekly = 0, keepMonthly = 0 } = retention;
   const { keep = keepDaily + keepWeekly + keepMonthly > 0 ? 1 : keptBackups } = retention;
-  const all = [current, ...listSiblings(labels, current)];
+  // A backup from the future neither counts nor expires, because either clock may have been the wrong one.
+  const earlier = listSiblings(labels, current).filter(
+    ({ startedAt }) => !(Date.parse(startedAt) > Date.parse(current.startedAt)),
+  );
+  const all = [current, ...earlier];
   const complete = all.filter(({ state }) => state === 'Complete');
   const finished = all.filter(({ state }) => state !== 'Unfinished');
   const oldestComplete = complete[keep - 1];

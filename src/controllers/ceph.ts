@@ -1,11 +1,12 @@
 import { randomBytes } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
 import { secrets } from '../api/builtin.ts';
+import { findShutdown } from '../api/cluster/shutdown.ts';
 import type { CephCluster } from '../api/generated/ceph-cluster.ts';
 import type { CephDisk } from '../api/generated/ceph-disk.ts';
 import { cephClusters, cephDisks } from '../api/generated/resources.ts';
 import type { KubernetesObject } from '../api/meta.ts';
-import { systemNamespace } from '../api/names.ts';
+import { systemNamespace, clusterName } from '../api/names.ts';
 import { keyOf } from '../api/resource.ts';
 import { cephKeysSecret, cephName, encodeCephKey, usesManagedCeph } from '../api/storage/ceph.ts';
 import type { Clock } from '../base/clock.ts';
@@ -53,6 +54,9 @@ export function createCephClusterController(
       alsoOn: [
         ...onMembers(informers, informer, clock),
         onChange(informers.cephDisks, informer, clock),
+        onChange(informers.clusters, informer, clock, {
+          when: ({ before, after }) => findShutdown(before)?.request !== findShutdown(after)?.request,
+        }),
         onChange(storagePools, informer, clock, { when: isOtherSpec }),
         periodicKeys(() => informer.list().map(keyOf), lookEveryMs, clock),
       ],
@@ -85,6 +89,7 @@ function viewCeph(informers: ControllerInformers, clock: Clock): CephDeps {
     listDisks: () => informers.cephDisks.list(),
     listMembers: () => informers.members.list(),
     listPools: () => informers.storagePools.list().filter(usesManagedCeph).map(keyOf),
+    isShuttingDown: () => findShutdown(informers.clusters.get(clusterName)) !== undefined,
     now: () => clock.now(),
   };
 }

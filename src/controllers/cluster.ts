@@ -4,6 +4,7 @@ import type { Network } from '../api/generated/network.ts';
 import { clusters as resource } from '../api/generated/resources.ts';
 import { listGivenEndpoints } from '../api/network/encryption.ts';
 import { keyOf } from '../api/resource.ts';
+import { earliestNow } from '../base/clock.ts';
 import {
   caRotation,
   type AuthorityControl,
@@ -48,13 +49,13 @@ export function createClusterController(
   const deps: ClusterDeps = {
     clusterId,
     leaderLevel,
-    leadingSinceMs: tools.clock.now(),
+    leadingSinceMs: earliestNow(tools.clock),
     isHeard(member) {
       const { isHeard, ms } = database.silenceOf(member);
       return isHeard && ms < silentMs && !departures.names.has(member);
     },
     announce: (cluster, message) => tools.events.record(cluster, 'Normal', 'FeatureLevelRaised', message),
-    nowMs: () => tools.clock.now(),
+    nowMs: () => earliestNow(tools.clock),
     exchange: () => authority.exchange(),
     memberNames: () => authority.memberNames(),
     advanceRotation: (from, move, signal) => authority.advanceRotation(from, move, signal),

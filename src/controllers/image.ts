@@ -3,6 +3,7 @@ import { images as resource } from '../api/generated/resources.ts';
 import type { Snapshot } from '../api/generated/snapshot.ts';
 import type { StorageVolume } from '../api/generated/storage-volume.ts';
 import { formatKey, keyOf } from '../api/resource.ts';
+import { earliestNow } from '../base/clock.ts';
 import { departedParts, type DepartedPartsDeps } from '../reconcilers/departed-parts.ts';
 import { expiry, hasExpired, type ExpiryDeps } from '../reconcilers/image/expiry.ts';
 import { importer, type ImporterDeps } from '../reconcilers/image/importer.ts';
@@ -25,7 +26,7 @@ export function createImageController(world: World, tools: ControllerTools): Con
   const { images, clusters, snapshots, storageVolumes } = informers;
   const { clock, clusterApi } = tools;
   const cacheExpiryDays = (): number => world.settings().imagesCacheExpiryDays;
-  const isExpired = (image: Image): boolean => hasExpired(image, clock.now(), cacheExpiryDays());
+  const isExpired = (image: Image): boolean => hasExpired(image, earliestNow(clock), cacheExpiryDays());
   const listAwaiting = (image: Image): readonly (Snapshot | StorageVolume)[] => [
     ...storageVolumes.list().filter((volume) => findAwaited(volume) === keyOf(image)),
     ...snapshots.list().filter((snapshot) => findAwaitedBySnapshot(snapshot) === keyOf(image)),
@@ -37,7 +38,7 @@ export function createImageController(world: World, tools: ControllerTools): Con
       const { member, takenAt } = snapshots.get(formatKey({ namespace, name }))?.status ?? {};
       return takenAt === undefined ? undefined : member;
     },
-    nowMs: () => clock.now(),
+    nowMs: () => earliestNow(clock),
     cacheExpiryDays,
     isAwaited: () => listAwaiting(image).length > 0,
     remove: ({ metadata }, signal) =>

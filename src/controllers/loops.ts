@@ -21,6 +21,7 @@ export const leaderLoops = {
 export const memberLoops = {
   events: 'src/runtime/record-event.ts',
   'host agent': 'src/hostagent/loops/create-loops.ts',
+  clock: 'src/membership/clock/check-clock.ts',
   certificates: 'src/membership/certificates/reconcile-certificates.ts',
   acme: 'src/membership/acme/serve-acme.ts',
   'data directory': 'src/daemon/run/follow-level.ts',

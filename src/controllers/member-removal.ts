@@ -4,6 +4,7 @@ import { cloudNames } from '../api/names.ts';
 import { parseKey } from '../api/resource.ts';
 import { cephName, findLackWithout } from '../api/storage/ceph.ts';
 import { isStrayItem } from '../api/storage/trash.ts';
+import { earliestNow } from '../base/clock.ts';
 import { isDeleting } from '../reconcilers/finalizers.ts';
 import type { DecommissionDeps } from '../reconcilers/member/decommission.ts';
 import { dropTrashItem } from '../runtime/drop-trash-item.ts';
@@ -36,7 +37,7 @@ export function createRemovalActions({ informers }: World, { clock, clusterApi, 
       for (const item of items.filter(({ metadata }) => !isDeleting(metadata)))
         await dropTrashItem({ clusterApi, events }, item, `member ${member} is removed`, signal);
       return items.every(
-        ({ metadata }) => clock.now() - Date.parse(metadata.deletionTimestamp ?? '') > erasureMs,
+        ({ metadata }) => earliestNow(clock) - Date.parse(metadata.deletionTimestamp ?? '') > erasureMs,
       );
     },
     async dropCloudEntries(member, signal) {

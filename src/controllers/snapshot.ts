@@ -5,6 +5,7 @@ import type { Snapshot } from '../api/generated/snapshot.ts';
 import type { StorageVolume } from '../api/generated/storage-volume.ts';
 import { findClaim, isMoveClaim } from '../api/instance/claim.ts';
 import { formatKey, keyOf, keyBeside } from '../api/resource.ts';
+import { earliestNow } from '../base/clock.ts';
 import { abandoned } from '../reconcilers/snapshot/abandoned.ts';
 import { expiry } from '../reconcilers/snapshot/expiry.ts';
 import { held } from '../reconcilers/snapshot/held.ts';
@@ -29,7 +30,7 @@ export function createSnapshotController(
     hasMember,
     getSource: ({ kind, name }) =>
       (kind === 'Instance' ? instances : storageVolumes).get(formatKey({ namespace, name })),
-    nowMs: () => clock.now(),
+    nowMs: () => earliestNow(clock),
     listVolumes(name) {
       const instance = instances.get(formatKey({ namespace, name }));
       if (instance?.status?.imageDigest === undefined || isMoveClaim(findClaim(instance))) return undefined;

@@ -61,12 +61,26 @@ function* parseRepeatedly(text: string, file: string): Generator<undefined, Even
       const { line, position, column } = error.mark ?? { line: 0, position: 0, column: 0 };
       const canIndent = position < source.length && repeatedChars <= maxRepeatedChars;
       if (error.reason !== notIndented || !canIndent)
-        throw explainSpace(source, file, line) ?? toDocumentError(error.reason, file, line, firstIndented);
+        throw (
+          explainFence(source, file) ??
+          explainSpace(source, file, line) ??
+          toDocumentError(error.reason, file, line, firstIndented)
+        );
       firstIndented ??= line;
       source = source.slice(0, position - column) + indentation + source.slice(position - column);
     }
     yield;
   }
+}
+
+function explainFence(source: string, file: string): DocumentError | undefined {
+  const line = source.split('\n').findIndex((text) => text.startsWith('```')) + 1;
+  return line === 0
+    ? undefined
+    : new DocumentError(
+        { file, line },
+        'invalid YAML: this is a Markdown code fence; remove the lines that begin with ```',
+      );
 }
 
 function explainSpace(source: string, file: string, errorLine: number): DocumentError | undefined {

@@ -5,10 +5,12 @@ import { orAborted } from '../base/or-aborted.ts';
 import type { Informer } from '../runtime/informer.ts';
 import { formatKey, keyOf } from '../api/resource.ts';
 import { isAborted, pause } from '../runtime/backoff.ts';
+import { watchServices } from './exec/service.ts';
 import { createInformers, type AgentInformers } from './informers.ts';
 import { InputSources } from './instance/inputs/input-sources.ts';
 import { ownerOfVolume, namespaceOfVolume } from './instance/names.ts';
 import { correctStaleReports } from './instance/status/correct-stale-reports.ts';
+import { runDriftLoop } from './loops/drift-loop.ts';
 import { Arrivals } from './move/arrivals.ts';
 import { createJobs } from './jobs.ts';
 import { keyOfVolumeId } from './volume/volume-id.ts';
@@ -61,6 +63,7 @@ async function keepVirtualAddress(
     createVirtualAddressAgent({ ...deps, ...informers, driver }),
   );
   ownKeys(informers.clusters).feed(queue, signal);
+  watchServices(deps.clock, deps.host.places.virtualAddress, () => queue.addAfter(clusterName, 500), signal);
   await queue.run(signal);
   // Lets another member take over the virtual address at once, instead of after a timeout.
   await driver.describeNotReady();
@@ -102,6 +105,7 @@ async function runLoops(deps: HostAgentDeps, informers: AgentInformers, signal: 
     signal,
   ).then(deps.onStatusVerified);
   await Promise.all([
+    runDriftLoop(deps, informers, loops, signal),
     addLeftovers(deps, loops, informers.instances, signal),
     ...Object.values(loops).map(async ({ queue }) => {
       if (queue === loops.instances.queue) await verified;

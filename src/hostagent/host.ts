@@ -75,6 +75,8 @@ export interface HostDeps {
 /** The drivers through which the agent manages this host. Tests pass other drivers. */
 export interface Host {
   readonly commands: CommandRunner;
+  /** The drivers change this process's own kernel, whose events are watched. Absent where they are simulated. */
+  readonly hasKernel?: true;
   readonly storage: StorageDrivers;
   readonly networks: NetworkDrivers;
   /** The local OVN chassis. Absent where networks are simulated. */
@@ -143,6 +145,7 @@ export async function createHost(deps: HostDeps): Promise<Host> {
   const ovn = new OvnHost({ commands, clock, directory: places.ovn });
   return {
     commands,
+    hasKernel: true,
     places,
     paths: createHostPaths(commands, places.grants),
     imageStore,

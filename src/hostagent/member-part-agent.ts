@@ -36,8 +36,6 @@ export interface PartKind<T extends Parted<Part>, Part extends MemberPart, Rec e
   readonly create: (stored: T, record: Rec | undefined, signal: AbortSignal) => Promise<Part>;
   /** Whether something on this host blocks the removal, regardless of what the controller found. */
   readonly isUsedHere: (stored: T) => boolean;
-  /** Returns a shorter resync interval for objects that need one. */
-  readonly resyncMsOf?: (stored: T) => number | undefined;
   /** Whether anything uses the local pool or network, including instances that the API does not know. */
   readonly isCarrying?: (record: Rec, signal: AbortSignal) => Promise<boolean>;
   /** Removes everything except the record, which is removed afterwards. */
@@ -86,7 +84,7 @@ class MemberPartAgent<T extends Parted<Part>, Part extends MemberPart, Rec exten
   async #keep(stored: T, record: Rec | undefined, signal: AbortSignal): Promise<WorkResult> {
     try {
       await this.#report(stored, await this.#kind.create(stored, record, signal), signal);
-      return { recheckMs: this.#kind.resyncMsOf?.(stored) ?? resyncMs };
+      return { recheckMs: resyncMs };
     } catch (error) {
       const isWaiting = isHostError(error, 'Unavailable');
       return this.#describeFailed(stored, isWaiting ? 'Unavailable' : 'Errored', error, signal);

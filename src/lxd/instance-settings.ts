@@ -9,6 +9,8 @@ const needless = [
   'security\\.idmap\\.size=auto',
   'security\\.syscalls\\.intercept\\.(?!mknod=|setxattr=)\\w+=false',
   'limits\\.memory\\.enforce=hard',
+  // cgroup v2 has no swappiness of its own for a cgroup, so LXD does not apply it there either.
+  'limits\\.memory\\.swap\\.priority=(\\d|10)',
 ];
 const free = /^(environment|user)\./;
 

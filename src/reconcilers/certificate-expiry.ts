@@ -20,8 +20,8 @@ export function evaluateExpiry(called: string, expiresMs: number, nowMs: number)
     : { status: 'False', reason: due.reason, message };
 }
 
-/** Whether a certificate is due for renewal: it is in the last third of its life, and within 90 days of expiry. */
+/** Whether a certificate is due for renewal: it is not valid yet, or in the last third of its life and within 90 days of expiry. */
 export function isRenewalDue(validFromMs: number, expiresMs: number, nowMs: number): boolean {
   const aheadMs = Math.min((expiresMs - validFromMs) / 3, 90 * dayMs);
-  return nowMs >= expiresMs - aheadMs;
+  return nowMs < validFromMs || nowMs >= expiresMs - aheadMs;
 }

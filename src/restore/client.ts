@@ -4,7 +4,7 @@ import type { Condition, KubernetesObject } from '../api/meta.ts';
 import { readyCondition } from '../api/report-condition.ts';
 import type { Resource } from '../api/resource.ts';
 import { longestDiskWorkMs } from '../api/storage/disk-work.ts';
-import { systemClock } from '../base/clock.ts';
+import { systemClock, type Clock } from '../base/clock.ts';
 import type { ApiEndpoint } from '../runtime/api-connection.ts';
 import type { ClusterApi } from '../runtime/cluster-api.ts';
 import { outlastElection } from '../runtime/outlast-election.ts';
@@ -15,6 +15,8 @@ export interface Client {
   readonly clusterApi: ClusterApi;
   readonly endpoint: ApiEndpoint;
   readonly namespace: string;
+  /** The clock from which temporary objects expire. The default is the host's. */
+  readonly clock?: Clock;
   /** Aborts when the user gives up. */
   readonly signal: AbortSignal;
   /** A signal for the work that continues after the user has given up: cleaning up, and finishing an accepted import. */

@@ -134,6 +134,7 @@ async function attempt(
   const user = { endpoint, clusterApi: stack.use(createClusterApi(endpoint)) };
   // The disks that an undo deletes skip the trash. Unlike an imported disk, they have never been in use.
   const own = {
+    clock: deps.clock,
     clusterApi,
     endpoint: deps.endpoint,
     requestedBy: of && requester.name,

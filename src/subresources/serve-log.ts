@@ -1,4 +1,4 @@
-import type { Writable } from 'node:stream';
+import { Readable, type Writable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { apiError } from '../api/api-error.ts';
 import type { Instance } from '../api/generated/instance.ts';
@@ -9,7 +9,9 @@ import { asUpgrade } from '../apiserver/http/upgrade.ts';
 import type { SubresourceRequest } from '../apiserver/subresources/streamed-subresource.ts';
 import type { Clock } from '../base/clock.ts';
 import type { InstanceDriver, InstanceObservation, LogOptions } from '../hostagent/instance/driver.ts';
+import { failedProbesOf } from '../hostagent/instance/status/run-probe.ts';
 import { openInstance } from './open-instance.ts';
+import { requireVerb } from './serve-sftp.ts';
 
 /** Serves an instance's console log, with the parameters that Kubernetes has for the log of a Pod. */
 export async function serveLog(
@@ -19,9 +21,12 @@ export async function serveLog(
 ): Promise<void> {
   const options = readOptions(asked.query, clock.now());
   const maxBytes = readCount(asked.query, 'limitBytes', 1);
+  const isProbes = isTrue(asked.query.get('probes'));
+  if (isProbes) await requireProbeAccess(asked, options);
   const over = new AbortController();
   const signal = AbortSignal.any([asked.signal, over.signal]);
   const open = async (name: string, observed: InstanceObservation): Promise<AsyncIterable<Buffer>> => {
+    if (isProbes) return readProbes(driver, name);
     const chunks = await driver.log(name, options, signal);
     const endsAtRestart = options.isFollowed && options.sinceMs !== undefined;
     return endsAtRestart ? untilRestart(chunks, observed, () => driver.observe(name, signal)) : chunks;
@@ -36,6 +41,24 @@ export async function serveLog(
   } finally {
     over.abort(new Error('the client has received everything'));
   }
+}
+
+/** A probe runs as root in the instance, so its output is for those who could run it themselves. */
+async function requireProbeAccess(
+  asked: SubresourceRequest,
+  { hasTimestamps, isFollowed, lineCount, sinceMs }: LogOptions,
+): Promise<void> {
+  if (isFollowed || hasTimestamps === true || (lineCount ?? sinceMs) !== undefined)
+    throw apiError('BadRequest', 'the output of the probes cannot be followed, selected or given timestamps');
+  await requireVerb(asked, 'create', { subresource: 'exec', purpose: 'reading the output of probes' });
+}
+
+function readProbes(driver: InstanceDriver, name: string): AsyncIterable<Buffer> {
+  const { liveness, readiness } = failedProbesOf(driver).get(name) ?? {};
+  const lines = Object.entries({ readiness, liveness }).map(
+    ([subject, read]) => `${subject}: ${read?.().trimEnd() ?? 'no failed command is known'}\n`,
+  );
+  return Readable.from([Buffer.from(lines.join(''))]);
 }
 
 function readOptions(query: URLSearchParams, nowMs: number): LogOptions {

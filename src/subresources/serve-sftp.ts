@@ -91,16 +91,17 @@ function hasLeft(before: Instance, now: Instance): boolean {
   return isDeleted || isHeldStill(now) || now.status?.epoch !== before.status?.epoch;
 }
 
-/** Throws unless the user also has `verb` on the files. SFTP and rsync are authorized as `update`, but read and delete too. */
+/** Throws unless the user also has `verb` on the subresource. SFTP and rsync are authorized as `update`, but read and delete too. */
 export async function requireVerb(
   { object, namespace, connectAsUser, user, signal }: SubresourceRequest,
   verb: string,
+  { subresource = 'files', purpose = 'writing by SFTP or rsync' } = {},
 ): Promise<void> {
   const { name } = (object as unknown as Instance).metadata; // the Instance was validated when stored
   const resourceAttributes = {
     group: musterGroup,
     resource: 'instances',
-    subresource: 'files',
+    subresource,
     namespace,
     name,
     verb,
@@ -119,6 +120,6 @@ export async function requireVerb(
   if (!status.allowed)
     throw apiError(
       'Forbidden',
-      `user "${user.name}" cannot ${verb} instances/files, which writing by SFTP or rsync requires`,
+      `user "${user.name}" cannot ${verb} instances/${subresource}, which ${purpose} requires`,
     );
 }

@@ -76,6 +76,8 @@ export interface World {
   setPoolFull(member: string, isFull: boolean): Promise<void>;
   /** Snapshots outlast the freeze of an instance with two disks. Only a simulation can do this. */
   setPoolSlow?(member: string, isSlow: boolean): void;
+  /** Shifts the wall clock of the member's host. Only a simulation can do this. */
+  setClockSkew?(member: string, skewMs: number): void;
   changeLeader(): Promise<void>;
   /** Resolves when the member has made that many more writes, before it has heard of the last one. */
   awaitWrites(member: string, count: number, signal: AbortSignal): Promise<void>;

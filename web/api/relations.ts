@@ -6,7 +6,8 @@ import type { KubernetesObject } from '../../src/api/meta.ts';
 import { memoize } from '../../src/base/memoize.ts';
 import { identify, referTo, type AnyResource, type Reference } from '../model/kinds.ts';
 import { listNeeds } from '../model/needs.ts';
-import { isProblem, standingOf, type Standing } from '../model/standing.ts';
+import { isProblem, standingOf, type Standing } from '../../src/api/standing.ts';
+import { nowMs } from '../model/now.ts';
 import { namespace as chosenNamespace } from './namespace.ts';
 import { findObject, getObject, listObjects } from './objects.ts';
 import { may } from './rights.ts';
@@ -104,7 +105,7 @@ const watchedForProblems: readonly AnyResource[] = [
 export const problems = computed((): readonly Problem[] =>
   watchedForProblems.flatMap((resource) =>
     listObjects(resource, chosenNamespace.value)
-      .items.filter(isProblem)
+      .items.filter((object) => isProblem(object, nowMs.value))
       .map((object) => ({ resource, object })),
   ),
 );

@@ -15,7 +15,7 @@ import { approve } from '../objects/commit.tsx';
 import { editablePart, listFineChanges, withValue, type Change } from '../model/changes.ts';
 import { referTo, type AnyResource } from '../model/kinds.ts';
 import { listOwners, type FieldOwner } from '../model/owners.ts';
-import type { Standing } from '../model/standing.ts';
+import type { Standing } from '../../src/api/standing.ts';
 import { count } from '../model/words.ts';
 import { Button } from '../widgets/button.tsx';
 import { Badge, Card, ObjectLink, PageHead } from '../widgets/parts.tsx';

@@ -13,7 +13,7 @@ import { tryWrite } from '../api/write.ts';
 import { toCreate } from '../model/writes.ts';
 import { create } from '../objects/commit.tsx';
 import { withValue } from '../model/changes.ts';
-import { standingOf } from '../model/standing.ts';
+import { standingOf } from '../../src/api/standing.ts';
 import { defaultRemoteImage } from './instance-form.tsx';
 
 /** Returns a valid new instance, from `?image=` or like the instance in `?from=`. Undefined until the lists are loaded. */

@@ -1,7 +1,7 @@
 // The rows of a list: its objects filtered, sorted and grouped as the URL specifies.
 import type { KubernetesObject } from '../../src/api/meta.ts';
 import { ownProperty } from '../../src/base/json-object.ts';
-import { isProblem } from './standing.ts';
+import { isProblem } from '../../src/api/standing.ts';
 import { toSortKey } from './words.ts';
 
 export interface Field<T> {
@@ -40,7 +40,7 @@ function fits<T extends KubernetesObject>(
   value: string,
   fields: readonly Field<T>[],
 ): boolean {
-  if (key === 'is') return value === 'problem' && isProblem(object);
+  if (key === 'is') return value === 'problem' && isProblem(object, Date.now());
   if (key === 'label') {
     const [name = '', wanted] = value.split('=');
     const found = ownProperty(object.metadata.labels ?? {}, name);

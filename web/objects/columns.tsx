@@ -4,7 +4,7 @@ import { namespace } from '../api/namespace.ts';
 import { findCauses } from '../api/relations.ts';
 import { isEmptyList } from '../model/form-texts.ts';
 import { refer, referTo, type AnyResource } from '../model/kinds.ts';
-import { standingOf } from '../model/standing.ts';
+import { standingOf } from '../../src/api/standing.ts';
 import { formatValue, spellOut } from '../model/words.ts';
 import { Ago, Badge, ObjectLink } from '../widgets/parts.tsx';
 import type { Column, View } from './view.ts';

@@ -13,7 +13,7 @@ import { findObstacle } from '../api/rights.ts';
 import { referTo, nameForKubectl } from '../model/kinds.ts';
 import { linkToNew } from '../model/links.ts';
 import { groupRows, parseFilter, selectObjects } from '../model/rows.ts';
-import { standingOf } from '../model/standing.ts';
+import { standingOf } from '../../src/api/standing.ts';
 import { capitalize, formatCommand, spellOut, spellWithin, pluralOf } from '../model/words.ts';
 import { Button, Command } from '../widgets/button.tsx';
 import { closeDialog, Dialog, showDialog } from '../widgets/dialog.tsx';

@@ -4,7 +4,7 @@ import type { KubernetesObject } from '../../src/api/meta.ts';
 import { findObject } from '../api/objects.ts';
 import type { Reference } from '../model/kinds.ts';
 import { linkTo, linkToList } from '../model/links.ts';
-import { standingOf } from '../model/standing.ts';
+import { standingOf } from '../../src/api/standing.ts';
 import { spellOut } from '../model/words.ts';
 import { Button } from '../widgets/button.tsx';
 import { useKeys } from '../widgets/keys.ts';

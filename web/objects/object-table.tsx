@@ -7,7 +7,7 @@ import type { KubernetesObject } from '../../src/api/meta.ts';
 import { keyOf } from '../../src/api/resource.ts';
 import { setQuery } from '../api/address.ts';
 import { Heading, type Row } from '../model/rows.ts';
-import { standingOf } from '../model/standing.ts';
+import { standingOf } from '../../src/api/standing.ts';
 import { Icon } from '../widgets/icon.tsx';
 import { useKeys } from '../widgets/keys.ts';
 import { Actions, findKeyAction } from './actions.tsx';

@@ -5,7 +5,7 @@ import { listFineChanges } from '../model/changes.ts';
 import { isEmptyList, summarize } from '../model/form-texts.ts';
 import { identify, referTo, type Reference } from '../model/kinds.ts';
 import { linkToList } from '../model/links.ts';
-import { listConditions, standingOf } from '../model/standing.ts';
+import { listConditions, standingOf } from '../../src/api/standing.ts';
 import { capitalize, formatValue, labelField, spellOut } from '../model/words.ts';
 import { Ago, Badge, Card, Dot, Facts, Notice, ObjectLink, SmallTable } from '../widgets/parts.tsx';
 import type { View } from './view.ts';

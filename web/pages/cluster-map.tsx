@@ -12,7 +12,7 @@ import { describeError } from '../api/request.ts';
 import { usageOf } from '../api/usage.ts';
 import { referTo } from '../model/kinds.ts';
 import { linkToList } from '../model/links.ts';
-import { isProblem, standingOf, type Tone } from '../model/standing.ts';
+import { isProblem, standingOf, type Tone } from '../../src/api/standing.ts';
 import { count } from '../model/words.ts';
 import { drawLoad } from '../views/member/member-view.tsx';
 import { planFor } from '../views/member/review.ts';
@@ -123,7 +123,9 @@ function MemberBox({ member, own, onPoint }: BoxProps) {
   const shown =
     own.length <= maxSquares
       ? own
-      : [...own.filter(isProblem), ...own.filter((one) => !isProblem(one))].slice(0, maxSquares);
+      : [true, false]
+          .flatMap((isWanted) => own.filter((one) => isProblem(one, Date.now()) === isWanted))
+          .slice(0, maxSquares);
   const enter = () => onPoint(standing.tone === 'bad' ? undefined : name);
   const leave = () => onPoint(undefined);
   return (

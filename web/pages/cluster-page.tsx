@@ -10,7 +10,7 @@ import { session } from '../api/session.ts';
 import { usageOf } from '../api/usage.ts';
 import { referTo } from '../model/kinds.ts';
 import { linkToList, linkToPage } from '../model/links.ts';
-import { listConditions, standingOf, type Tone } from '../model/standing.ts';
+import { listConditions, standingOf, type Tone } from '../../src/api/standing.ts';
 import { timeOf } from '../model/time-line.ts';
 import { count, formatCpu, spellOut } from '../model/words.ts';
 import { stateColumn } from '../objects/columns.tsx';

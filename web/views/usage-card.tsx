@@ -2,7 +2,7 @@ import type { KubernetesObject } from '../../src/api/meta.ts';
 import { valueAt } from '../../src/base/json-object.ts';
 import { describeError } from '../api/request.ts';
 import { historyOf, usageOf } from '../api/usage.ts';
-import { standingOf } from '../model/standing.ts';
+import { standingOf } from '../../src/api/standing.ts';
 import { capitalize, formatCpu, formatSize } from '../model/words.ts';
 import type { Column } from '../objects/view.ts';
 import { UsageCharts } from '../widgets/chart.tsx';

@@ -1,19 +1,16 @@
 // The small components that every page is built from.
-import { signal } from '@preact/signals';
 import type { ComponentChildren } from 'preact';
 import { useEffect, useLayoutEffect, useRef } from 'preact/hooks';
 
 import { linkTo } from '../model/links.ts';
 import type { Reference } from '../model/kinds.ts';
-import type { Standing, Tone } from '../model/standing.ts';
+import type { Standing, Tone } from '../../src/api/standing.ts';
+import { nowMs } from '../model/now.ts';
 import { formatSpan, formatSize } from '../model/words.ts';
 
 interface Children {
   readonly children?: ComponentChildren;
 }
-
-const nowMs = signal(Date.now());
-setInterval(() => (nowMs.value = Date.now()), 5_000);
 
 export function Ago({ at }: { readonly at: number | string | undefined }) {
   const date = new Date(at ?? NaN);

@@ -18,6 +18,7 @@ const features = {
   servingCondition: { level: 5, summary: 'the condition Serving' },
   snapshotSettings: { level: 5, summary: "snapshots that record an instance's settings" },
   trash: { level: 5, summary: 'the trash' },
+  degradedCondition: { level: 6, summary: 'the condition Degraded' },
   trashSwaps: { level: 6, summary: 'swapping a disk with the trash, and strays in the trash' },
   withVolumes: {
     level: 6,

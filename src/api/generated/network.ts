@@ -519,9 +519,26 @@ export interface NetworkStatusMember {
    */
   firewall?: string | undefined;
   /**
+   * The members that this one's probes do not reach through the tunnels, whether or not they are online.
+   */
+  unreachable?: NetworkStatusMemberUnreachable[] | undefined;
+  /**
    * The sessions of this member with the routers of spec.bgp.
    */
   bgpPeers?: NetworkStatusMemberBgpPeer[] | undefined;
+}
+/**
+ * One member.
+ */
+export interface NetworkStatusMemberUnreachable {
+  /**
+   * Its name.
+   */
+  member: string;
+  /**
+   * What the probes show, and the likely cause.
+   */
+  message: string;
 }
 /**
  * One session.

@@ -1,3 +1,4 @@
+import { earliestNow } from '../../base/clock.ts';
 import type { StoredEntry, StoreReader } from '../../consensus/store/store.ts';
 import { decodeStoredJson } from '../schema/decode-json.ts';
 import { eventPrefix } from '../registry/storage-key.ts';
@@ -82,7 +83,7 @@ export function createEventExpiry(
         const excess = Math.min(seenMs.size - maxCount, batch.size);
         await forget([...findLargest(crowds.values()).values().take(excess)]);
       }
-      const horizonMs = context.clock.now() - keptMs;
+      const horizonMs = earliestNow(context.clock) - keptMs;
       if (oldestMs >= horizonMs) return;
       const old = [...seenMs].filter(([, ms]) => ms < horizonMs).map(([key]) => key);
       await forget(old.slice(0, batch.size));

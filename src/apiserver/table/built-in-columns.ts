@@ -29,6 +29,7 @@ const columns: Readonly<Record<string, readonly Column[]>> = {
     age,
     text('IP', pathCell('.status.podIP'), 1),
     text('Node', pathCell('.spec.nodeName'), 1),
+    text('Restarts', pathCell('.status.containerStatuses[0].restartCount'), 1),
   ],
   '/Node': [
     text('Status', describeNode),

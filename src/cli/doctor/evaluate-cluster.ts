@@ -1,5 +1,5 @@
 import { rotationCondition, memberRotationCondition } from '../../api/cluster/authority.ts';
-import { findCondition, type Conditioned } from '../../api/conditions.ts';
+import { findCondition, type Conditioned, clockCondition } from '../../api/conditions.ts';
 import type { BackupSchedule } from '../../api/generated/backup-schedule.ts';
 import type { CephCluster } from '../../api/generated/ceph-cluster.ts';
 import type { CephDisk } from '../../api/generated/ceph-disk.ts';
@@ -13,7 +13,10 @@ import type { StoragePool } from '../../api/generated/storage-pool.ts';
 import { isUnheard } from '../../api/healing/is-unheard.ts';
 import { survivableCondition } from '../../api/healing/survivable.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
+import { listNetworkTroubles } from '../../api/network/network-troubles.ts';
 import { keyOf } from '../../api/resource.ts';
+import { isProblem, standingOf } from '../../api/standing.ts';
+import { systemClock } from '../../base/clock.ts';
 import { bad, good, warning, type Finding } from './finding.ts';
 import { evaluateCeph } from './evaluate-ceph.ts';
 import { evaluateBackups, evaluateUpgrade, evaluateTrash, evaluateHold } from './evaluate-upkeep.ts';
@@ -48,7 +51,7 @@ export const quorumHelp =
 
 export function evaluateCluster(reading: ClusterReading): readonly Finding[] {
   if (reading.lacksQuorum === true) return evaluateWithoutQuorum(reading);
-  return [
+  const findings = [
     evaluateQuorum(reading),
     ...evaluateAuthority(reading),
     ...evaluateAcme(reading),
@@ -68,8 +71,8 @@ export function evaluateCluster(reading: ClusterReading): readonly Finding[] {
     ...evaluateHold(reading.cluster, reading.members),
     ...evaluateUpgrade(reading.cluster, reading.members),
     ...reading.others.flatMap(evaluateHealth),
-    ...evaluateDrift(reading),
   ];
+  return [...findings, ...evaluateObjects(reading, findings)];
 }
 
 /** Ignores the objects' status, which predates the loss of quorum and may look healthy. */
@@ -174,9 +177,9 @@ function evaluateDisk({ metadata: { name }, status }: Member): readonly Finding[
   return [say(`member ${name}`, condition.message, `run "muster doctor" on ${name} to see the free space`)];
 }
 
-/** Reports addresses that the member should serve but cannot. Each condition's message contains the fix. */
+/** Reports addresses that the member should serve but cannot, and a wrong clock. Each condition's message contains the fix. */
 function evaluateAddresses({ metadata: { name }, status }: Member): readonly Finding[] {
-  return ['Listening', 'VirtualAddress'].flatMap((type) => {
+  return ['Listening', 'VirtualAddress', clockCondition].flatMap((type) => {
     const condition = findCondition(status, type);
     if (condition?.status !== 'False') return [];
     return [warning(`member ${name}`, condition.message, `kubectl describe member ${name}`)];
@@ -219,17 +222,25 @@ function evaluateHealth(object: Conditioned): readonly Finding[] {
   return condition?.status === 'False' ? [warnOf(object, condition.message)] : [];
 }
 
-/** Reports the objects that are not in their desired state, according to their own Ready condition. */
-function evaluateDrift({ instances, members, others }: ClusterReading): readonly Finding[] {
+/** Reports the objects that are not ready, and every other problem that the page lists and no earlier finding names. */
+function evaluateObjects(
+  { instances, members, others, sets = [] }: ClusterReading,
+  earlier: readonly Finding[],
+): readonly Finding[] {
   const objects: readonly Conditioned[] = [...instances, ...others];
+  const named = new Set(earlier.map(({ subject }) => subject.toLowerCase()));
   // A working cluster has at least one Member, so an empty list means that its objects are not written or loaded yet.
   if (members.length === 0 && objects.length === 0)
     return [
       { subject: 'objects', state: 'unknown', message: 'not checked: the member has no certificate yet' },
     ];
-  const notReady = objects.flatMap((object) => {
+  const notReady = [...objects, ...sets].flatMap((object) => {
     const ready = findCondition(object.status, 'Ready');
-    return ready?.status === 'True' ? [] : [{ object, message: ready?.message ?? 'it has no status' }];
+    if (ready?.status !== 'True' && object.kind !== 'InstanceSet')
+      return { object, message: ready?.message ?? 'it has no status' };
+    const isNew =
+      isProblem(object, systemClock.now()) && !named.has(`${object.kind} ${keyOf(object)}`.toLowerCase());
+    return isNew ? { object, message: standingOf(object).reason ?? '' } : [];
   });
   if (notReady.length === 0) return [good('objects', `all ${objects.length} are in their desired state`)];
   const findings = notReady.slice(0, namedAtMost).map(({ object, message }) => warnOf(object, message));
@@ -273,19 +284,9 @@ function evaluateZfs(pools: readonly StoragePool[], members: readonly Member[]):
 
 /** Reports problems that members found on networks that are still Ready. Members with the same problem share a finding. */
 export function evaluateNetworks(networks: readonly Network[]): readonly Finding[] {
-  return networks.flatMap(({ metadata: { name }, status: { members = [] } = {} }) => {
-    const troubles = members.flatMap(({ name: member, firewall, bgpPeers = [] }) => [
-      ...(firewall === undefined ? [] : [{ member, what: 'a firewall blocks its traffic', help: firewall }]),
-      ...bgpPeers
-        .filter(({ state }) => state !== 'Established')
-        .map(({ address, message }) => ({
-          member,
-          what: `there is no BGP session with ${address}`,
-          help:
-            message ??
-            "check that the peer's port 179 is reachable, and that it is configured with this member's AS number and password",
-        })),
-    ]);
+  return networks.flatMap((network) => {
+    const { name } = network.metadata;
+    const troubles = listNetworkTroubles(network);
     return [...Map.groupBy(troubles, ({ what, help }) => what + help).values()].flatMap((same) =>
       same
         .slice(0, 1)

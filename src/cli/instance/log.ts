@@ -11,12 +11,14 @@ import { getInstance } from './shared/instance-access.ts';
 interface LogFlags {
   readonly follow?: boolean;
   readonly lines?: string;
+  readonly probes?: boolean;
 }
 
 export async function printLog(connection: ClusterConnection, name: string, flags: LogFlags): Promise<void> {
   const { endpoint, namespace, signal } = connection;
   const query = new URLSearchParams({
     follow: `${flags.follow === true}`,
+    ...(flags.probes === true && { probes: 'true' }),
     ...(flags.lines === undefined ? {} : { tailLines: flags.lines }),
   });
   const path = `${resourcePath(instances, { name, namespace })}/log?${query.toString()}`;

@@ -17,6 +17,7 @@ export function addSessionCommands(program: Command): void {
     .description("print an instance's console log")
     .option('-f, --follow', 'follow new output')
     .option('--lines <count>', 'print at most this many of the last lines')
+    .option('--probes', 'print the output of its last failed readiness and liveness commands instead')
     .addOption(namespaceOption())
     .action(doesInCluster(async () => (await import('../instance/log.ts')).printLog, longestMs));
   program

@@ -8,7 +8,7 @@ import {
   type OvnSigner,
   type SigningKey,
 } from '../../api/network/ovn.ts';
-import type { Clock } from '../../base/clock.ts';
+import { type Clock, earliestNow } from '../../base/clock.ts';
 import type { ClusterApi } from '../../runtime/cluster-api.ts';
 
 export interface OvnAuthority {
@@ -30,7 +30,7 @@ export function createAuthorityReader(clusterApi: ClusterApi, signer: OvnSigner,
     const { data } = (await clusterApi.get(secrets, name, signal)) ?? {};
     const decode = (key: string): string => decodeSecretText(data?.[key]);
     if (data !== undefined) return { certPem: decode('tls.crt'), keyPem: decode('tls.key') };
-    const made = await signer.createAuthority(clock.now());
+    const made = await signer.createAuthority(earliestNow(clock));
     const stringData = { 'tls.crt': made.certPem, 'tls.key': made.keyPem };
     await clusterApi.create(
       secrets,
@@ -44,13 +44,13 @@ export function createAuthorityReader(clusterApi: ClusterApi, signer: OvnSigner,
     if (held.authority?.certPem === key.certPem) return held.authority;
     const issuer = new X509Certificate(key.certPem);
     const own = signer.createKey();
-    const certPem = await signer.sign(key, 'muster-controllers', own.publicKeyPem, clock.now());
+    const certPem = await signer.sign(key, 'muster-controllers', own.publicKeyPem, earliestNow(clock));
     return (held.authority = {
       certPem: key.certPem,
       credentials: { caPem: key.certPem, certPem, keyPem: own.keyPem },
       async certify(member, publicKeyPem, known) {
         if (known !== undefined && isIssued(known, issuer, publicKeyPem)) return known;
-        return signer.sign(key, member, publicKeyPem, clock.now()).catch(() => undefined);
+        return signer.sign(key, member, publicKeyPem, earliestNow(clock)).catch(() => undefined);
       },
     });
   };

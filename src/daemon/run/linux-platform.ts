@@ -2,6 +2,7 @@ import { useProxySettings } from '../../base/net/outbound/find-proxy.ts';
 import { evacuateServiceCgroup } from '../../hostagent/cgroup/evacuate-service-cgroup.ts';
 import { createCommandBroker } from '../../hostagent/exec/command-broker.ts';
 import { createGitFetcher } from '../../hostagent/git/git-fetcher.ts';
+import { hostWitnesses } from '../../membership/clock/clock-witnesses.ts';
 import { tryStore } from '../backup/try-store.ts';
 import { openHost } from '../open-host.ts';
 import { openLxdSocket } from './lxd-socket.ts';
@@ -21,4 +22,5 @@ export const linuxPlatform: Platform = {
   openLxdSocket,
   tryStore,
   useProxySettings,
+  witnesses: hostWitnesses,
 };

@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs';
 import { members } from '../../api/generated/resources.ts';
 import { isUnheard } from '../../api/healing/is-unheard.ts';
 import { viewStore } from '../../apiserver/admission/store-view.ts';
@@ -5,6 +6,7 @@ import { memberServerName, manifestsComponent } from '../../api/names.ts';
 import type { ApiServer } from '../../apiserver/api-server.ts';
 import type { Consensus } from '../../consensus/consensus.ts';
 import type { Peer } from '../../consensus/membership/membership.ts';
+import { readPeersFile } from '../../consensus/membership/peers-file.ts';
 import type { LeadershipView } from '../../consensus/store/store.ts';
 import { createControllerInformers } from '../../controllers/informers.ts';
 import type { memberLoops } from '../../controllers/loops.ts';
@@ -15,6 +17,9 @@ import {
   reconcileCertificates,
   type CertificatesDeps,
 } from '../../membership/certificates/reconcile-certificates.ts';
+import { checkClock, watchClock } from '../../membership/clock/check-clock.ts';
+import { clockFileOf, openMemberClock } from '../../membership/clock/clock-witnesses.ts';
+import { MemberClock } from '../../membership/clock/member-clock.ts';
 import { createKubeconfigEditor } from '../../membership/files/kubeconfig-file.ts';
 import type { KeyedCertificate } from '../../membership/pki/certificates.ts';
 import { isMemberOf } from '../../membership/pki/is-member-of.ts';
@@ -52,7 +57,8 @@ export interface RunningMember {
 }
 
 /** Starts every part of a member, in dependency order. */
-export async function startMember(context: MemberContext): Promise<RunningMember> {
+export async function startMember(given: MemberContext): Promise<RunningMember> {
+  const context = { ...given, clock: await openCheckedClock(given) };
   await using starting = new AsyncDisposableStack();
   const { config, identity } = context;
 
@@ -127,8 +133,21 @@ export async function startMember(context: MemberContext): Promise<RunningMember
   };
 }
 
+/** The first start after an upgrade has no record of the time, so the other members are asked before anything reads it. */
+async function openCheckedClock(context: MemberContext): Promise<MemberClock> {
+  const {
+    dataDir,
+    platform: { witnesses },
+  } = context;
+  const clock = await openMemberClock(dataDir, context.clock, witnesses);
+  if (existsSync(clockFileOf(dataDir))) return clock;
+  const peers = await readPeersFile(dataDir.peers);
+  await checkClock({ ...context, clock, witnesses, listPeers: () => peers }, new AbortController().signal);
+  return clock;
+}
+
 interface PartsDeps extends CertificatesDeps {
-  readonly context: MemberContext;
+  readonly context: MemberContext & { readonly clock: MemberClock };
   readonly apiServer: ApiServer;
   readonly consensus: Consensus;
   readonly record: StoredRotation;
@@ -181,7 +200,18 @@ function listParts(deps: PartsDeps, signal: AbortSignal): Record<keyof typeof me
         until,
       ),
     ),
-    certificates: (until) => reconcileCertificates(deps, until),
+    clock: (until) =>
+      watchClock(
+        {
+          ...context,
+          clusterApi,
+          events,
+          witnesses: context.platform.witnesses,
+          listPeers: () => peers.list(),
+        },
+        until,
+      ),
+    certificates: (until) => reconcileCertificates({ ...deps, clockChanges: clock }, until),
     acme: underOwnName((until) => serveAcme(deps, until)),
     'data directory': (until) => followLevel(context, store, until),
     authority: (until) => followRotation(deps, until),

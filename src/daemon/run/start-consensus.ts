@@ -45,6 +45,8 @@ export async function openConsensus(context: MemberContext): Promise<Consensus> 
 
 function explain(text: string): string {
   const plain = text.replaceAll(/\[(Closed|Timeout|NoQuorum)\] /g, '');
+  if (text.includes('EADDRNOTAVAIL'))
+    return `${plain} (this host does not have that address; if it has a new one, run "muster cluster set NAME cluster.https_address NEW" on another member, and then "musterd cluster edit" here)`;
   return text.includes('EADDRINUSE')
     ? `${plain} (the address is in use; stop the program that uses it, or change --listen)`
     : plain;

@@ -4,12 +4,14 @@ import { HostError } from '../exec/host-error.ts';
 import { listDirectory } from '../exec/list-directory.ts';
 import { readText } from '../exec/read-text.ts';
 import { writeFileAtomic } from '../exec/write-file-atomic.ts';
-import { placeOf, type CephTools } from './ceph-tools.ts';
+import { placeOf, type CephTools, askCephJson } from './ceph-tools.ts';
 import { Daemons } from './daemons.ts';
 import { configFileOf, formatConfig, formatKeyring, type CephConfig } from './format-config.ts';
 import { eraseOsd } from './osds.ts';
 
 export type CephKeys = Readonly<Record<'admin' | 'mon', string>>;
+
+const otherOsdsMs = 30_000;
 
 /** This host's files and daemons of the Ceph cluster that the members run. */
 export class CephHost {
@@ -78,11 +80,26 @@ export class CephHost {
   }
 
   /** Call this while the network is still up: an OSD that notifies its monitor of the shutdown does not stall clients. */
-  async stop(signal: AbortSignal): Promise<void> {
+  async stop(signal: AbortSignal, { isClusterWide = false } = {}): Promise<void> {
     const all = await this.daemons.list();
     for (const isMonitor of [false, true]) {
       const some = all.filter((name) => name.startsWith('mon.') === isMonitor);
+      if (isMonitor && isClusterWide && some.length > 0) await this.#awaitOtherOsds(signal);
       await Promise.all(some.map((name) => this.daemons.stop(name, signal)));
+    }
+  }
+
+  /** The other hosts' OSDs need a quorum of monitors to report their stop to. Ends early once that quorum is gone. */
+  async #awaitOtherOsds(signal: AbortSignal): Promise<void> {
+    const { clock } = this.tools;
+    for (const untilMs = clock.monotonicMs() + otherOsdsMs; clock.monotonicMs() < untilMs;) {
+      const osds = await askCephJson<{ readonly num_up_osds: number }>(
+        this.tools,
+        ['osd', 'stat'],
+        signal,
+      ).catch(() => undefined);
+      if (osds === undefined || osds.num_up_osds === 0) return;
+      await clock.sleep(500, signal);
     }
   }
 

@@ -124,9 +124,10 @@ export class Daemons {
     return `it exited${words === '' ? '' : ` with "${words}"`}; its log is ${this.#fileOf(name, 'log')}`;
   }
 
+  /** An OSD that is killed while it stops may have to rebuild its allocation map from all objects. */
   #serviceOf(name: string): Service {
     const mark = `--admin-socket=${this.#fileOf(name, 'asok')}`;
-    return { program: name, pidFile: this.#fileOf(name, 'pid'), mark };
+    return { program: name, pidFile: this.#fileOf(name, 'pid'), mark, stopMs: 60_000 };
   }
 
   #fileOf(name: string, ending: string): string {

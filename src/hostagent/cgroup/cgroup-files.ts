@@ -63,7 +63,7 @@ function explainBusyMemory(limitBytes: number): HostError {
 /**
  * Synchronous, because cgroupfs responds from memory faster than the thread pool would, and every container poll calls this.
  */
-function findFile(directories: Directories, file: string): string | undefined {
+export function findFile(directories: Directories, file: string): string | undefined {
   return directories.map((directory) => join(directory, file)).find((path) => existsSync(path));
 }
 

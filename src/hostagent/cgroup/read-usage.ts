@@ -1,6 +1,7 @@
 import { join } from 'node:path';
 import { readText } from '../exec/read-text.ts';
 import type { InstanceUsage, InterfaceUsage } from '../instance/driver.ts';
+import { countOomKills, readMemoryStall } from './read-memory-events.ts';
 
 /** The contents of cgroup files, by name. Empty for a file that this host lacks. */
 export interface UsageTexts {
@@ -37,7 +38,11 @@ export async function readUsage(cgroups: readonly string[], pid: number): Promis
   const names = Object.keys(files) as (keyof typeof files)[];
   const found = await Promise.all(names.map(async (name) => [name, await find(files[name])] as const));
   const texts = Object.fromEntries(found) as Omit<UsageTexts, 'network'>;
-  return parseUsage({ ...texts, network: await readText(`/proc/${pid}/net/dev`) });
+  return {
+    ...parseUsage({ ...texts, network: await readText(`/proc/${pid}/net/dev`) }),
+    oomKills: countOomKills(cgroups),
+    memoryStallSeconds: readMemoryStall(cgroups)?.seconds,
+  };
 }
 
 const unlimitedBytes = 2 ** 60; // cgroup v1 reports a huge number if there is no limit

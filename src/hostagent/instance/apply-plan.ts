@@ -5,7 +5,7 @@ import type { DeviceSpec, DeviceTrouble, Attachment } from '../device/driver.ts'
 import type { InstanceStep } from './driver.ts';
 import type { Uses, Watches } from './instance-tools.ts';
 import type { Pass } from './pass.ts';
-import type { PlannedStep } from './plan.ts';
+import { type PlannedStep, killedMessage } from './plan.ts';
 import { expandPresent } from '../../api/instance/expand-instance.ts';
 import { attachDevice, isTrouble, type DeviceDrivers } from '../device/attach-device.ts';
 import { writeTemplates, type TemplateDeps } from '../image/template/write-templates.ts';
@@ -17,7 +17,7 @@ import type { RestartPolicy } from './start/restart-policy.ts';
 import { findStartObstacle, type StartObstacleDeps } from './start/start-obstacle.ts';
 import { type DependencyDeps, findAwaitedDependency } from './start/await-dependencies.ts';
 
-export type ApplyPlanDeps = PrepareStepDeps & Uses<'disks' | 'memberName'> & Watches<'members'>;
+export type ApplyPlanDeps = PrepareStepDeps & Uses<'disks' | 'kept' | 'memberName'> & Watches<'members'>;
 
 /** The live changes of a running instance. They are independent of each other. */
 const changes: ReadonlySet<PlannedStep['action']> = new Set(['freeze', 'plug', 'thaw', 'unplug', 'update']);
@@ -76,11 +76,12 @@ function listDisks({ hostName, resolution }: Pass, planned: PlannedStep): readon
 }
 
 async function take(
-  { bootOrder, driver, events, informers, memberName }: ApplyPlanDeps,
-  { observed, stored }: Pass,
+  { bootOrder, driver, events, informers, kept, memberName }: ApplyPlanDeps,
+  { hostName, observed, stored }: Pass,
   step: InstanceStep,
   signal: AbortSignal,
 ): Promise<void> {
+  if (step.action !== 'define') await kept?.suspend(hostName);
   await driver.apply(step, signal);
   if (step.action === 'start') bootOrder.note(uidOf(stored), true);
   if (step.action === 'kill' && observed?.hasCrashed === true)
@@ -108,7 +109,7 @@ const reasons = {
 } as const;
 const messages = {
   start: 'started on this member',
-  kill: 'did not shut down in time and was killed',
+  kill: killedMessage,
   requestStop: 'was asked to shut down',
   freeze: 'was frozen',
   thaw: 'was resumed',

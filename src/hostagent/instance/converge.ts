@@ -14,6 +14,7 @@ import { hasInputs } from './backend/has-inputs.ts';
 import { assignCloudInitId, type SeedDeps } from './cloud-init/prepare-seed.ts';
 import { prepareDisk, type PrepareDiskDeps } from './disk/prepare-disk.ts';
 import type { Uses } from './instance-tools.ts';
+import { type KeepRunningDeps, detachLostDevices, keepRunning } from './keep-running.ts';
 import { checkLiveness } from './liveness/check-liveness.ts';
 import { hostNameOf, volumeName } from './names.ts';
 import type { Pass } from './pass.ts';
@@ -46,6 +47,7 @@ export type ConvergeDeps = DetachNicsDeps &
   ReportStatusDeps &
   StrayDeps &
   ApplyPlanDeps &
+  KeepRunningDeps &
   LifecycleDeps &
   Uses<'drains' | 'liveness'>;
 
@@ -66,6 +68,7 @@ const steps: readonly ((deps: ConvergeDeps, pass: Pass, signal: AbortSignal) => 
   readInputs,
   prepareRootDisk,
   checkLiveness,
+  detachLostDevices,
   planAndApply,
   supplyInputs,
   initializeStoppedDisk,
@@ -109,6 +112,7 @@ export async function converge(
   }
   if (await detachRemovedNics(deps, stored, pass.observed, signal))
     pass.observed = await driver.observe(hostName, signal);
+  await keepRunning(deps, pass, signal).catch((error: unknown) => (failure ??= error));
   updateBootOrder(deps, pass);
   const recheckMs = await reportStatus(deps, pass, failure, signal);
   // Rethrown, so that the queue's backoff schedules the retry.

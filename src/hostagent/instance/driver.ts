@@ -7,6 +7,7 @@ import type {
 } from '../../api/generated/instance.ts';
 import type { IdRange } from '../../api/instance/raw-idmap.ts';
 import type { LiveLimits } from '../../api/placement/live-move.ts';
+import type { CgroupSetting } from '../cgroup/cgroup-files.ts';
 import type { Attachment, Attachments, DeviceSpec } from '../device/driver.ts';
 import type { Session, TerminalSize } from '../exec/session.ts';
 import type { ReportProgress } from '../jobs.ts';
@@ -32,6 +33,9 @@ export interface InstanceDriver {
 
   /** Returns undefined if the instance is not running. Called only on request. */
   readUsage(name: string): Promise<InstanceUsage | undefined>;
+
+  /** Returns a running instance's cgroups and what it should have in the kernel, apart from its NICs. Absent where it is simulated. */
+  readonly describeRun?: (name: string, signal: AbortSignal) => Promise<InstanceRun | undefined>;
 
   /**
    * Gives a defined instance the values of its inputs, before a start and whenever they may have changed. They
@@ -84,6 +88,13 @@ export interface InstanceDriver {
    * also call back for other changes, such as a new address.
    */
   watchExits(onExit: (name: string) => void, signal: AbortSignal): void;
+}
+
+export interface InstanceRun {
+  readonly cgroups: readonly string[];
+  readonly limits: readonly CgroupSetting[];
+  /** The mount points in a container, by the ID of their device. */
+  readonly mounts: ReadonlyMap<string, readonly string[]>;
 }
 
 /** Operations on a running VM's memory. Each rejects with `NotFound` for a container. */
@@ -382,6 +393,9 @@ export interface InstanceUsage {
   readonly memoryBytes: number;
   /** Absent if the instance has no limit of its own. */
   readonly memoryLimitBytes?: number;
+  readonly oomKills?: number;
+  /** The time for which all of its processes have waited for memory. */
+  readonly memoryStallSeconds?: number | undefined;
   readonly processCount: number;
   /** For a VM: the memory and process figures come from its guest agent. */
   readonly isFromGuest?: boolean | undefined;

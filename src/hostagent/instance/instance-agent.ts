@@ -22,6 +22,7 @@ import type { Watches, Uses } from './instance-tools.ts';
 import { instanceHostName, hostNameOf } from './names.ts';
 import { removeDeleted, type RemoveDeletedDeps } from './remove-instance.ts';
 import { commitReport, type CommitReportDeps } from './status/commit-report.ts';
+import { failedProbesOf } from './status/run-probe.ts';
 import { lookAfterUnknown } from './strays/look-after-strays.ts';
 
 type InstanceAgentDeps = ArriveDeps &
@@ -82,6 +83,7 @@ export function createInstanceAgent(deps: InstanceAgentDeps): Reconcile {
     const stored = deps.informers.instances.get(key);
     const arriving = deps.informers.arriving.get(key);
     if (stored === undefined && isWanted(arriving)) return arrive(deps, arriving, signal);
+    if (!isWanted(stored)) await forgetRun(deps, key);
     if (!isComingLive(stored)) await deps.arrivals.drop(key);
     if (stored === undefined) {
       deps.inputSources.release(key);
@@ -99,10 +101,17 @@ export function createInstanceAgent(deps: InstanceAgentDeps): Reconcile {
   };
 }
 
-/** Discards the probe and drain state of an instance that was deleted or has moved away. */
-function forgetProbesAndDrain({ drains, liveness }: InstanceAgentDeps, key: string): void {
+/** A later instance of the same name must inherit nothing. */
+async function forgetRun({ driver, kept }: InstanceAgentDeps, key: string): Promise<void> {
   const { namespace = defaultNamespace, name } = parseKey(key);
-  for (const tracker of [drains, liveness]) tracker.forget(instanceHostName(namespace, name));
+  failedProbesOf(driver).delete(instanceHostName(namespace, name));
+  await kept?.release(instanceHostName(namespace, name));
+}
+
+/** Discards the probe and drain state of an instance that was deleted or has moved away. */
+function forgetProbesAndDrain({ drains, health, liveness }: InstanceAgentDeps, key: string): void {
+  const { namespace = defaultNamespace, name } = parseKey(key);
+  for (const tracker of [drains, health, liveness]) tracker.forget(instanceHostName(namespace, name));
 }
 
 function mayRemove({ informers, memberName }: InstanceAgentDeps, { metadata }: Instance): boolean {

@@ -11,7 +11,9 @@ import type { StoragePool } from '../../api/generated/storage-pool.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
 import type { Informer } from '../../runtime/informer.ts';
 import type { AgentTools } from '../agent-tools.ts';
+import { KeptState } from '../drift/kept-state.ts';
 import type { InstanceDriver } from './driver.ts';
+import { HealthMonitor } from './health/health-monitor.ts';
 import type { InputSources } from './inputs/input-sources.ts';
 import type { InstanceDisks } from './disk/instance-disks.ts';
 import type { InstanceRecords } from './instance-records.ts';
@@ -48,6 +50,9 @@ interface InstanceTools extends AgentTools {
   readonly disks: InstanceDisks;
   readonly inputSources: InputSources;
   readonly records: InstanceRecords;
+  /** Undefined where instances are simulated. */
+  readonly kept: KeptState | undefined;
+  readonly health: HealthMonitor;
   readonly drains: Drains;
   readonly liveness: LivenessProbes;
   /** Requeues an instance, by its name on this host. */

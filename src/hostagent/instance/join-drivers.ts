@@ -27,6 +27,7 @@ export function joinDrivers(containers: InstanceDriver, machines: MachineDriver)
     readTcpSockets: (name) => of(name).readTcpSockets(name),
     isListening: (name, ...rest) => of(name).isListening(name, ...rest),
     readUsage: (name, ...rest) => of(name).readUsage(name, ...rest),
+    describeRun: async (name, ...rest) => of(name).describeRun?.(name, ...rest),
     whileStill: (name, ...rest) => of(name).whileStill(name, ...rest),
     open: (name, ...rest) => of(name).open(name, ...rest),
     console: (name, ...rest) => of(name).console(name, ...rest),

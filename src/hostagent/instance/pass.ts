@@ -23,6 +23,8 @@ export interface Pass {
   /** A new failure. The restart begins once it is in the status, so that it is neither lost nor counted twice. */
   livenessFailure?: InstanceStatusLivenessFailure;
   livenessRecheckMs?: number;
+  /** What the running instance needs on this host, and could not be restored. */
+  missing?: readonly string[];
   disk?: DiskRecord;
   rootfs?: string;
   /** The progress of creating the instance's disk. */

@@ -30,6 +30,8 @@ type EndingStep = Extract<InstanceStep, { readonly action: 'delete' | 'kill' | '
 
 export type InstanceWait = 'BackingOff' | 'Changing' | 'Draining' | 'Queued' | 'Stopping';
 
+export const killedMessage = 'did not shut down in time and was killed; boot.stopSeconds sets that time';
+
 // The supervisor's cleanup, or a reboot, takes a few hundred milliseconds.
 const changingRecheckMs = 200;
 const stoppingRecheckMs = 500;

@@ -36,6 +36,7 @@ import { createSnapshotLoops } from './snapshot-loops.ts';
 import { createStandbyLoop } from './standby-loop.ts';
 import { createStopOrderLoop } from './stop-order-loop.ts';
 import { createTrashLoops } from './trash-loop.ts';
+import { createTunnelLoop } from './tunnel-loop.ts';
 import { createUpdateLoop } from './update-loop.ts';
 import { createVolumeLoop } from './volume-loop.ts';
 import { keyOfVolumeId, isVolumeId } from '../volume/volume-id.ts';
@@ -147,7 +148,8 @@ export function createLoops(
   const wireGuard = createWireGuardLoop(deps, informers, () => {
     for (const name of listTunnelled()) ofNetworks.queue.add(name);
   });
-  const ofNetworks = createNetworkLoop(deps, informers, strays, bgp.agent, wireGuard);
+  const tunnels = createTunnelLoop(deps, informers, (name): void => ofNetworks.queue.add(name));
+  const ofNetworks = createNetworkLoop(deps, informers, strays, bgp.agent, { ...wireGuard, ...tunnels });
 
   const { instanceKeys, networkKeys, memberKeys, volumeKeys } = followRelations(informers, deps);
   return {
@@ -155,6 +157,7 @@ export function createLoops(
       ...ofInstances,
       keys: mergeKeys(ofInstances.keys, instanceKeys, followReferences(informers, deps)),
     },
+    health: ofInstances.health,
     leases: createLeaseLoop({
       ...deps,
       informers,
@@ -191,6 +194,7 @@ export function createLoops(
     directories: createDirectoryLoop(deps, informers),
     bgp,
     wireGuard,
+    tunnels,
     zones: createZoneLoop(deps, informers),
     grants: createGrantLoop(deps, informers),
     stopOrders: createStopOrderLoop(deps, informers),

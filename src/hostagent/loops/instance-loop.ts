@@ -11,6 +11,7 @@ import { createNicDriver } from '../device/nic-driver.ts';
 import { createNodeDriver } from '../device/node.ts';
 import { createProxyDriver } from '../device/proxy.ts';
 import { createTpmDriver } from '../device/tpm.ts';
+import { keptStateOf } from '../drift/kept-state.ts';
 import { createKeptTemplates } from '../image/template/kept-templates.ts';
 import type { AgentInformers } from '../informers.ts';
 import type { InstanceDisks } from '../instance/disk/instance-disks.ts';
@@ -25,6 +26,7 @@ import { createReadyProbes } from '../instance/status/ready-probes.ts';
 import { createStrayList } from '../instance/strays/stray-list.ts';
 import { createPolicyReconciler } from '../network/policy-reconciler.ts';
 import type { VolumeCopies } from '../volume/volume-copies.ts';
+import { createHealthLoop } from './health-loop.ts';
 import { queueOf, type LoopDeps } from './loop.ts';
 import { readOnce } from '../../base/read-once.ts';
 import { readHostBoot } from '../shutdown/host-boot.ts';
@@ -50,18 +52,22 @@ export function createInstanceLoop(
     createPolicyReconciler(deps, informers, host.networks),
     () => informers.clusters.get(clusterName),
   );
+  const health = createHealthLoop(deps, informers, (key): void => queue.add(key));
   const ownReports = new OwnReports();
   const reconcile = createInstanceAgent({
     ...deps,
     informers,
     disks,
     records,
+    health: health.monitor,
     ownReports,
     strays,
     templates,
     volumeCopies,
     driver: host.instances,
     cephConfigFile: configFileOf(host.places.ceph),
+    kept: host.hasKernel && keptStateOf(host.commands),
+    portsDirectory: host.places.ports,
     cgroupVersion: host.cgroupVersion,
     guard: host.guard,
     readHostBoot: readOnce(() => readHostBoot(host.places.records)),
@@ -89,7 +95,7 @@ export function createInstanceLoop(
     return result;
   };
   const queue = queueOf(deps, 'instances', 4, reconcileAndNote);
-  return { queue, records, strays, templates, keys: ownKeys(informers.instances, ownReports.isNews) };
+  return { health, queue, records, strays, templates, keys: ownKeys(informers.instances, ownReports.isNews) };
 }
 
 export function addInstance(queue: WorkQueue, hostName: string): void {

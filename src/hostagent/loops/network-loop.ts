@@ -5,10 +5,12 @@ import { isOvn } from '../../api/network/ovn.ts';
 import { awaitsMember } from '../../api/policy/draining.ts';
 import { networkForwards } from '../../api/generated/resources.ts';
 import { describeError } from '../../base/describe-error.ts';
+import { listSome } from '../../base/list-some.ts';
 import { acknowledgeForward } from '../../runtime/acknowledge-forward.ts';
 import type { Informer } from '../../runtime/informer.ts';
 import type { AgentTools } from '../agent-tools.ts';
 import type { BgpAgent } from '../bgp/bgp-agent.ts';
+import { keptStateOf } from '../drift/kept-state.ts';
 import { HostError } from '../exec/host-error.ts';
 import type { HostAgentDeps } from '../host-agent-deps.ts';
 import type { AgentInformers } from '../informers.ts';
@@ -19,6 +21,7 @@ import { createPolicyReconciler, type ReconcilePolicies } from '../network/polic
 import { createRecordStore } from '../record-store.ts';
 import { sendEntry } from '../report-entry.ts';
 import { queueOf } from './loop.ts';
+import type { TunnelReport } from './tunnel-loop.ts';
 import type { WireGuardLoop } from './wireguard-loop.ts';
 
 export function createNetworkLoop(
@@ -26,7 +29,9 @@ export function createNetworkLoop(
   informers: AgentInformers,
   strays: StrayList,
   bgp: Pick<BgpAgent, 'sessionsOf'>,
-  wireGuard: Pick<WireGuardLoop, 'findProblem'>,
+  tunnels: Pick<WireGuardLoop, 'findProblem'> & {
+    readonly findReport: (network: string) => TunnelReport | undefined;
+  },
 ) {
   const { host } = deps;
   const records = createRecordStore<NetworkRecord>(join(host.places.records, 'networks'));
@@ -44,11 +49,24 @@ export function createNetworkLoop(
       createPolicyReconciler(deps, informers, host.networks),
     ),
     async remarkOn(stored, spec, signal) {
-      const problem = spec.tunnel?.outerRemotes && wireGuard.findProblem();
+      const problem = spec.tunnel?.outerRemotes && tunnels.findProblem();
       if (problem !== undefined) throw new HostError('NotSupported', `encrypting the tunnels: ${problem}`);
-      const firewall = stored.spec.type === 'bridge' ? await host.findObstacles?.(spec, signal) : undefined;
+      const told = stored.status?.members?.find(({ name }) => name === deps.memberName);
+      const { unreachable, isOpen = unreachable === undefined } = tunnels.findReport(spec.name) ?? {
+        unreachable: spec.tunnel && told?.unreachable,
+      };
+      // What the rules seem to say of a tunnel does not count while its packets pass.
+      const { tunnel: _open, ...local } = spec;
+      const firewall =
+        stored.spec.type === 'bridge' ? await host.findObstacles?.(isOpen ? local : spec, signal) : undefined;
       const bgpPeers = bgp.sessionsOf(spec.name);
-      return { ...(firewall === undefined ? {} : { firewall }), ...(bgpPeers && { bgpPeers }) };
+      const missing = await keptStateOf(host.commands).recheck({ kind: 'Network', name: spec.name }, signal);
+      return {
+        ...(firewall === undefined ? {} : { firewall }),
+        ...(bgpPeers && { bgpPeers }),
+        ...(unreachable && { unreachable }),
+        ...(missing.length > 0 && { message: `cannot restore ${listSome(missing.map(({ what }) => what))}` }),
+      };
     },
     hasPortsOn: (bridge, signal) => hasPortsOn(host.instances, bridge, signal),
   });

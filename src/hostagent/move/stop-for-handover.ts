@@ -15,7 +15,7 @@ import { commitReport, type CommitReportDeps } from '../instance/status/commit-r
 import { rememberObject, type DiskRecord, type InstanceRecord } from '../instance/instance-records.ts';
 import { hostNameOf, instanceHostName, volumeName } from '../instance/names.ts';
 import { ownsContainer } from '../instance/strays/owns-container.ts';
-import { planInterruption } from '../instance/plan.ts';
+import { planInterruption, killedMessage } from '../instance/plan.ts';
 import { stopGraceOf } from '../instance/plan-with-restarts.ts';
 import { resolveInstance } from '../instance/spec/resolve-instance.ts';
 import { describeCarriedOut } from '../instance/status/describe-carried-out.ts';
@@ -114,8 +114,7 @@ async function stop(
   if (steps.length === 0) await detachRemovedNics(deps, stored, own, signal);
   for (const step of steps) {
     await driver.apply(step, signal);
-    if (step.action === 'kill')
-      events.record(stored, 'Warning', 'Killed', 'did not shut down in time and was killed');
+    if (step.action === 'kill') events.record(stored, 'Warning', 'Killed', killedMessage);
   }
   return wait?.ms;
 }

@@ -117,5 +117,11 @@ function encrypt(
   // Without an address, no tunnel is better than one in clear text.
   return local === undefined
     ? undefined
-    : { ...tunnel, local, remotes: remotes.toSorted(), outerRemotes: tunnel.remotes };
+    : {
+        ...tunnel,
+        local,
+        remotes: remotes.toSorted(),
+        outerRemotes: tunnel.remotes,
+        wireGuardPort: findWireGuardPort(cluster),
+      };
 }

@@ -18,6 +18,9 @@ export interface NetworkDriver {
   /** Applies one step. Idempotent. */
   apply(network: NetworkRef, step: NetworkStep, signal: AbortSignal): Promise<void>;
 
+  /** Has the network's pieces repaired from now on, until the next step that changes one. `observed` is the latest. */
+  keep?(spec: NetworkSpec, observed: NetworkObservation): void;
+
   /**
    * Removes a NIC from all networks other than the one that it is about to join. Its interface keeps its name, so they
    * would otherwise wait forever for it to disappear.
@@ -88,6 +91,7 @@ export interface TunnelSpec {
   readonly remotes: readonly string[];
   /** Present if `local` and `remotes` are inside WireGuard: the other members' addresses outside it. */
   readonly outerRemotes?: readonly string[];
+  readonly wireGuardPort?: number | undefined;
 }
 
 export interface RenderedText {
@@ -99,6 +103,8 @@ export interface RenderedText {
 /** One component of a network on a host, such as an interface, a ruleset or a service. */
 export interface Piece extends RenderedText {
   readonly id: string;
+  /** It is not set up while one of these pieces fails. */
+  readonly needs?: readonly string[];
 }
 
 /** The ID prefix of pieces that belong to the whole host. They are never removed, because other software may rely on them. */

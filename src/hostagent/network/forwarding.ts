@@ -1,3 +1,4 @@
+import { type ExpectationGroup, expectFile, expectSysctl } from '../drift/expectation.ts';
 import type { CommandRunner } from '../exec/command.ts';
 import { isHostError } from '../exec/host-error.ts';
 
@@ -14,6 +15,16 @@ export async function enableForwarding(
 ): Promise<void> {
   if (family === 'ipv6') await ensureRouterAdvertisements(commands, signal);
   await writeSysctl(commands, [forwardingFiles[family]], '1', signal);
+}
+
+/** Returns what routing from this interface needs. */
+export function expectForwarding(family: 'ipv4' | 'ipv6', link: string): ExpectationGroup {
+  const ofHost = expectFile(`${family} forwarding`, forwardingFiles[family], '1');
+  // As in `ensureRouterAdvertisements`, for the interfaces that have appeared or been reset since.
+  const keepRoutes =
+    'grep -rlx --include=accept_ra 1 /proc/sys/net/ipv6/conf | while read -r file; do echo 2 >"$file"; done; ';
+  const fix = (family === 'ipv6' ? keepRoutes : '') + (ofHost.fix ?? '');
+  return [{ ...ofHost, fix, link, isRequired: true }, expectSysctl(link, family, 'forwarding', 1)];
 }
 
 /**

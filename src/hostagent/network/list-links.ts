@@ -9,8 +9,15 @@ export interface Link {
   readonly group?: string;
   readonly mtu: number;
   readonly flags: readonly string[];
+  readonly operstate?: string;
   readonly master?: string;
-  readonly linkinfo?: { readonly info_kind?: string; readonly info_data?: { readonly local?: string } };
+  readonly linkinfo?: {
+    readonly info_kind?: string;
+    readonly info_data?: Readonly<Record<string, unknown>> & { readonly local?: string };
+    readonly info_slave_data?: Readonly<Record<string, unknown>>;
+  };
+  readonly txqlen?: number;
+  readonly altnames?: readonly string[];
   readonly addr_info?: readonly {
     readonly local?: string;
     readonly prefixlen?: number;

@@ -8,21 +8,16 @@ import { lacksParent } from '../../api/network/parent-network.ts';
 import { describeError } from '../../base/describe-error.ts';
 import { containsSubnet } from '../../base/net/subnets.ts';
 import { orAborted } from '../../base/or-aborted.ts';
+import { runAll } from '../../base/run-all.ts';
 import type { Informer } from '../../runtime/informer.ts';
 import type { AgentTools, Reconcile } from '../agent-tools.ts';
 import { HostError, isHostError } from '../exec/host-error.ts';
 import { createMemberPartAgent } from '../member-part-agent.ts';
 import type { RecordStore } from '../record-store.ts';
 import { buildNetworkSpec, findNode } from './build-network-spec.ts';
-import type {
-  NetworkDriver,
-  NetworkHost,
-  NetworkObservation,
-  NetworkRef,
-  NetworkSpec,
-  NetworkStep,
-} from './driver.ts';
-import { planHosts, planNetwork, planNetworkRemoval } from './plan.ts';
+import { convergePieces } from './converge-pieces.ts';
+import type { NetworkDriver, NetworkHost, NetworkRef, NetworkSpec } from './driver.ts';
+import { planHosts, planNetworkRemoval } from './plan.ts';
 import type { ReconcilePolicies } from './policy-reconciler.ts';
 
 export type NetworkDrivers = Readonly<
@@ -51,14 +46,12 @@ export interface NetworkAgentDeps extends AgentTools {
     stored: Network,
     spec: NetworkSpec,
     signal: AbortSignal,
-  ) => Promise<Pick<NetworkStatusMember, 'bgpPeers' | 'firewall'>>;
+  ) => Promise<Pick<NetworkStatusMember, 'bgpPeers' | 'firewall' | 'message' | 'unreachable'>>;
   /** Whether a local instance runs with a port on this bridge, whether or not the API knows it. */
   readonly hasPortsOn: (bridge: string, signal: AbortSignal) => Promise<boolean>;
 }
 
-const looksMax = 3;
 const subnetWait = 'waiting for a subnet';
-const routedResyncMs = 10_000;
 
 /** Creates this member's part of each network, and keeps the instances' DHCP and DNS entries up to date. */
 export function createNetworkAgent(deps: NetworkAgentDeps): Reconcile {
@@ -67,8 +60,6 @@ export function createNetworkAgent(deps: NetworkAgentDeps): Reconcile {
     informer: deps.networks,
     records: deps.records,
     isUsedHere: (stored) => deps.listHosts(stored).length > 0,
-    // The kernel drops its proxy neighbor entries when a parent goes down, and the agent does not listen for that event.
-    resyncMsOf: ({ spec }) => (spec.type === 'routed' ? routedResyncMs : undefined),
     isCarrying: (record, signal) => deps.hasPortsOn(record.interface, signal),
     create: (stored, record, signal) =>
       createNetwork(deps, stored, record, signal).catch(async (error: unknown) => {
@@ -120,21 +111,30 @@ async function createNetwork(
   // Interfaces are recorded before they are added as ports and dropped after they are released, so that none is left behind.
   const takenInterfaces = [...new Set([...(record?.externalInterfaces ?? []), ...externalInterfaces])];
   await records.put(name, { ...known, externalInterfaces: takenInterfaces });
-  const observed = await converge(driver, { ...spec, takenInterfaces }, signal);
-  if (takenInterfaces.length > externalInterfaces.length) {
+  const { failure, observed } = await convergePieces(driver, { ...spec, takenInterfaces }, signal);
+  driver.keep?.(spec, observed);
+  if (failure === undefined && takenInterfaces.length > externalInterfaces.length) {
     await records.put(name, { ...known, externalInterfaces });
   }
   // The network was created before its subnet turned out to belong to another network, and has now released that subnet.
-  if (!isAllocated(stored)) return { name: memberName, state: 'Pending', message: subnetWait };
+  if (!isAllocated(stored)) {
+    if (failure !== undefined) throw failure;
+    return { name: memberName, state: 'Pending', message: subnetWait };
+  }
   // With an empty cache, all NICs would appear to be gone, and would lose their routes.
   if (spansMembers(stored)) await orAborted(portsSynced, signal);
-  for (const step of planHosts(spec, listHosts(stored), observed)) {
-    await driver.apply(spec, step, signal).catch((error: unknown) => {
-      // One instance that cannot get its address reports that itself, and must not block the others.
-      if (step.action !== 'putHost' || !isHostError(error, 'InUse', 'NoSpace')) throw error;
-      logger.warn({ network: name, cause: describeError(error) }, 'cannot assign an instance its address');
-    });
-  }
+  const steps = planHosts(spec, listHosts(stored), observed).map(
+    (step) => () =>
+      driver.apply(spec, step, signal).catch((error: unknown) => {
+        // One instance that cannot get its address reports that itself, and must not block the others.
+        if (step.action !== 'putHost' || !isHostError(error, 'InUse', 'NoSpace')) throw error;
+        logger.warn({ network: name, cause: describeError(error) }, 'cannot assign an instance its address');
+      }),
+  );
+  await runAll(steps, signal).catch((error: unknown) => {
+    throw failure ?? error;
+  });
+  if (failure !== undefined) throw failure;
   await reconcilePolicies(stored, signal);
   return { name: memberName, state: 'Created', ...(await remarkOn?.(stored, spec, signal)) };
 }
@@ -152,29 +152,6 @@ function findWait(
     return 'has no parent on this member; set one in spec.members or spec.parent';
   if (!isAllocated(stored)) return record !== undefined && isRefused(stored) ? undefined : subnetWait;
   return awaitsNode(stored, memberName) ? "waiting for this member's allocation" : undefined;
-}
-
-/** Observes again after each round, to create the network after removing a stale one, and to detect steps without effect. */
-async function converge(
-  driver: NetworkDriver,
-  spec: NetworkSpec,
-  signal: AbortSignal,
-): Promise<NetworkObservation> {
-  const wanted = driver.render(spec);
-  for (let look = 1; ; look += 1) {
-    const observed = await driver.observe(spec, signal);
-    const steps = planNetwork(spec, wanted, observed);
-    if (steps.length === 0) return observed;
-    if (look > looksMax) {
-      const actions = steps.map(describeStep).join(', ');
-      throw new HostError('CommandFailed', `setting up network ${spec.name}: ${actions} had no effect`);
-    }
-    for (const step of steps) await driver.apply(spec, step, signal);
-  }
-}
-
-function describeStep(step: NetworkStep): string {
-  return step.action === 'putPiece' ? `${step.action} ${step.piece.id}` : step.action;
 }
 
 /** Whether every requested subnet has been allocated. */

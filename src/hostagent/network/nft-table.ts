@@ -1,4 +1,5 @@
 import ipaddr from 'ipaddr.js';
+import { keptTablesOf } from '../drift/kept-tables.ts';
 import type { CommandRunner } from '../exec/command.ts';
 
 /** A marker chain has the digest of the rules in its name, so the loaded version can be read from the host. */
@@ -7,9 +8,9 @@ export const digestChainPrefix = 'rules_';
 /** The device group of all managed bridges, so that a network's rules need not list the other bridges. */
 export const bridgeGroup = 28_021;
 
-/** nft applies a script atomically. */
+/** Applies a script of `dropTable` and `replaceTable` texts atomically, and keeps its tables so. */
 export async function loadRules(commands: CommandRunner, text: string, signal: AbortSignal): Promise<void> {
-  await commands.run({ program: 'nft', args: ['-f', '-'], input: { kind: 'text', text } }, signal);
+  await keptTablesOf(commands).load(text, signal);
 }
 
 /** The first line creates the table if it is missing, so that the deletion cannot fail. */

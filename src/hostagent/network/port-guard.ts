@@ -1,6 +1,8 @@
 import { mkdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
+import { runAll } from '../../base/run-all.ts';
 import { Turns } from '../../base/turns.ts';
+import { keptTablesOf } from '../drift/kept-tables.ts';
 import type { CommandRunner } from '../exec/command.ts';
 import { HostError, isHostError } from '../exec/host-error.ts';
 import { listDirectory } from '../exec/list-directory.ts';
@@ -45,6 +47,7 @@ export function createPortGuard(commands: CommandRunner, directory: string): Por
   const pathOf = (id: string): string => join(directory, id);
   const runNft = (text: string, signal: AbortSignal, ...options: readonly string[]): Promise<string> =>
     commands.run({ program: 'nft', args: [...options, '-f', '-'], input: { kind: 'text', text } }, signal);
+  const tables = keptTablesOf(commands);
   const kernel = { isKnownGood: false };
 
   /** Maps each link to the bridge that it is a port of. */
@@ -63,6 +66,7 @@ export function createPortGuard(commands: CommandRunner, directory: string): Por
     put: (network, id, rules, signal) =>
       turns.take(pathOf(id), signal, async () => {
         const text = `${markOf(network)}\n${rules.text}`;
+        tables.keep(text, { isPending: true });
         if ((await readText(pathOf(id))) === text) return;
         await mkdir(directory, { recursive: true, mode: 0o700 });
         await writeFileAtomic(pathOf(id), text, 0o600);
@@ -71,24 +75,34 @@ export function createPortGuard(commands: CommandRunner, directory: string): Por
     async enforce(ids, signal, bridge) {
       if (ids.length === 0) return;
       const [links, digests] = await Promise.all([listLinks(signal), listDigests(signal)]);
-      for (const id of ids.filter((one) =>
-        bridge === undefined ? links.has(one) : links.get(one) === bridge,
-      )) {
+      const load = async (id: string): Promise<void> => {
         const text = await readText(pathOf(id));
         const wanted = /chain rules_(\w+) /.exec(text)?.[1];
-        if (text === '' || wanted === digests.get(id)) continue;
-        await runNft(text, signal).catch(async (error: unknown) => {
-          // The interface may have disappeared with its instance, and the others still need their rules.
+        if (text === '' || wanted === digests.get(id)) return tables.keep(text);
+        await tables.load(text, signal).catch(async (error: unknown) => {
+          // The interface may have disappeared with its instance.
           if ((await listLinks(signal)).has(id)) throw error;
         });
-      }
+      };
+      const present = ids.filter((one) =>
+        bridge === undefined ? links.has(one) : links.get(one) === bridge,
+      );
+      await runAll(
+        present.map((id) => () => turns.take(pathOf(id), signal, () => load(id))),
+        signal,
+      );
     },
 
     remove: (network, id, signal) =>
       turns.take(pathOf(id), signal, async () => {
         const links = await listLinks(signal);
         if (await isAnothers(pathOf(id), network)) return links.get(id) !== network.interface;
-        if (links.has(id)) return false;
+        if (links.has(id)) {
+          // The API may have lost its instance, so that nothing else would keep its rules.
+          tables.keep(await readText(pathOf(id)), { isPending: true });
+          return false;
+        }
+        tables.keep(removePortRules(id));
         // Removing rules that do not exist fails only if the kernel does not support them.
         if (kernel.isKnownGood || (await listDigests(signal)).has(id))
           await runNft(removePortRules(id), signal);

@@ -1,4 +1,6 @@
 import { sha256Hex } from '../../base/sha256-hex.ts';
+import { type ExpectationGroup, expectSysctl } from '../drift/expectation.ts';
+import { keptTablesOf } from '../drift/kept-tables.ts';
 import type { CommandRunner } from '../exec/command.ts';
 import { digestChainPrefix, dropTable } from '../network/nft-table.ts';
 
@@ -9,6 +11,26 @@ export function silenceLines(name: string): readonly string[] {
     `echo 1 >/proc/sys/net/ipv4/conf/${name}/rp_filter`,
     `echo 0 >/proc/sys/net/ipv4/conf/${name}/forwarding`,
   ];
+}
+
+/** Returns what `silenceLines` has set. */
+export function expectUnaddressed(name: string): ExpectationGroup {
+  return [
+    expectSysctl(name, 'ipv6', 'disable_ipv6', 1),
+    expectSysctl(name, 'ipv4', 'rp_filter', 1),
+    expectSysctl(name, 'ipv4', 'forwarding', 0),
+  ];
+}
+
+/** Returns whether the table's version is loaded. If so, it is kept from now on. */
+export function keepIfLoaded(
+  commands: CommandRunner,
+  tables: ReadonlyMap<string, string>,
+  table: Table,
+): boolean {
+  const isLoaded = tables.get(table.name) === table.digest;
+  if (isLoaded) keptTablesOf(commands).keep(table.text);
+  return isLoaded;
 }
 
 export async function runLines(

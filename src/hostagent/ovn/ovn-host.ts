@@ -5,6 +5,7 @@ import { isThere } from '../../base/is-there.ts';
 import { canonicalIp } from '../../base/net/canonical-ip.ts';
 import { readOnce } from '../../base/read-once.ts';
 import { Turns } from '../../base/turns.ts';
+import { keptStateOf } from '../drift/kept-state.ts';
 import { loadModule } from '../exec/load-module.ts';
 import { HostError } from '../exec/host-error.ts';
 import { dropTable, loadRules } from '../network/nft-table.ts';
@@ -13,7 +14,7 @@ import { reconcileChassis, removeChassis, type DesiredChassis } from './chassis.
 import { findProgram } from '../exec/find-program.ts';
 import { findDaemon, stopDaemon, type OvnTools } from './daemons.ts';
 import { removeDatabases } from './databases.ts';
-import { listTables } from './host-network.ts';
+import { listTables, keepIfLoaded } from './host-network.ts';
 import { HostSwitchWatch } from './host-switch-watch.ts';
 import {
   findHostSwitch,
@@ -29,6 +30,7 @@ import {
   guardTable,
   makeDetour,
   tunnelBridge,
+  expectDetour,
 } from './tunnels.ts';
 import { reconcileUplinks, type Uplink } from './uplinks.ts';
 
@@ -91,12 +93,21 @@ export class OvnHost {
       );
     }
     const guard = buildTunnelGuard(desired.tunnelAddresses);
-    if (tables.get(guard.name) !== guard.digest) await loadRules(commands, guard.text, signal);
+    if (!keepIfLoaded(commands, tables, guard)) await loadRules(commands, guard.text, signal);
     // A missing guard table means that the host's nftables ruleset was flushed, so the ports' rules must be reloaded too.
     if (!tables.has(guard.name)) this.#guardsLoaded += 1;
     const isUserspace = vswitch.datapathType === 'netdev';
-    if (isUserspace && tables.get(detourTable) !== buildDetour({ address, underlay }, links, vswitch).digest)
-      await makeDetour(tools, vswitch, { address, underlay }, signal);
+    if (isUserspace) {
+      const kept = keptStateOf(commands);
+      const isLoaded = keepIfLoaded(commands, tables, buildDetour({ address, underlay }, links, vswitch));
+      if (!isLoaded || kept.listMissing().has(detourTable)) {
+        await kept.suspend(detourTable);
+        await makeDetour(tools, vswitch, { address, underlay }, signal);
+      }
+      const owner = { kind: 'Member', name: 'ovn' } as const;
+      kept.keep(detourTable, { owner, groups: expectDetour(address), version: address });
+      await kept.recheck(owner, signal);
+    }
     const { working, mappings, problems } = await reconcileUplinks(
       { commands, vswitch, links, tables },
       desired.uplinks,
@@ -148,6 +159,7 @@ export class OvnHost {
     const { commands, directory } = tools;
     this.state = { kind: 'waiting', message: 'waiting for OVN to start' };
     if (!(await isThere(directory))) return;
+    await keptStateOf(commands).release(detourTable);
     // The switch's interfaces outlive its daemons, so the switch is started temporarily to remove them.
     if ((await findProgram('ovs-vswitchd')) !== undefined) {
       const vswitch = await this.openSwitch(signal, { isTemporary: true });

@@ -1,11 +1,25 @@
 import { join } from 'node:path';
 import { genevePort } from '../../api/network/ovn.ts';
+import {
+  type ExpectationGroup,
+  expectAddress,
+  expectLink,
+  expectSysctl,
+  expectUp,
+} from '../drift/expectation.ts';
 import { HostError } from '../exec/host-error.ts';
 import { families, ofFamily, ruleFor } from '../network/nft-words.ts';
 import { loadRules } from '../network/nft-table.ts';
 import { listLinks, type Link } from '../network/list-links.ts';
 import type { OvnTools } from './daemons.ts';
-import { buildChain, buildTable, runLines, silenceLines, type Table } from './host-network.ts';
+import {
+  buildChain,
+  buildTable,
+  runLines,
+  silenceLines,
+  type Table,
+  expectUnaddressed,
+} from './host-network.ts';
 import type { Switch } from './open-switch.ts';
 
 // Network names contain no underscore, so these names cannot collide with one.
@@ -15,6 +29,8 @@ export const tunnelBridge = 'muster_tunnels';
 const wire = 'muster_wire';
 const inner = { address: '169.254.60.82', hwaddr: '02:00:00:00:60:81' };
 const wireAddress = '169.254.60.81';
+// Packets from the wire have a source address of this host, which the kernel accepts only with accept_local.
+const wireSettings = Object.entries({ accept_local: 1, forwarding: 1, rp_filter: 2, send_redirects: 0 });
 
 /**
  * Builds the rules that keep masqueraded traffic out of the tunnels. Tunnels trust the sender's address, and traffic
@@ -82,13 +98,11 @@ export async function makeDetour(
     ],
     signal,
   );
-  // Packets from the wire have a source address of this host, which the kernel accepts only with accept_local.
-  const settings = Object.entries({ accept_local: 1, forwarding: 1, rp_filter: 2, send_redirects: 0 });
   await runLines(
     commands,
     [
       ...[tunnelBridge, wire].flatMap(silenceLines),
-      ...settings.map(([name, value]) => `echo ${value} >/proc/sys/net/ipv4/conf/${wire}/${name}`),
+      ...wireSettings.map(([name, value]) => `echo ${value} >/proc/sys/net/ipv4/conf/${wire}/${name}`),
       `ip -4 addr flush dev ${tunnelBridge}`,
       `ip addr add ${inner.address}/30 dev ${tunnelBridge} scope link noprefixroute`,
       // Since 24.03, OVN accepts tunnel packets only at the address that it has announced.
@@ -148,4 +162,18 @@ export function buildDetour(
     ],
     [pid, underlay.ifindex, underlay.mtu, links.get(wire)?.ifindex].join(),
   );
+}
+
+/** Returns what `makeDetour` has set. Only that restores an address, because the switch loses its route with it. */
+export function expectDetour(address: string): readonly ExpectationGroup[] {
+  const links = [
+    ...[tunnelBridge, wire].flatMap((name) => [expectLink(name), expectUp(name)]),
+    ...[`${inner.address}/30`, `${address}/32`].map((one) => expectAddress(tunnelBridge, one)),
+    expectAddress(wire, `${wireAddress}/32`),
+  ];
+  return [
+    links.map((one) => ({ ...one, fix: undefined })),
+    [...expectUnaddressed(tunnelBridge), expectSysctl(wire, 'ipv6', 'disable_ipv6', 1)],
+    wireSettings.map(([name, value]) => expectSysctl(wire, 'ipv4', name, value)),
+  ];
 }

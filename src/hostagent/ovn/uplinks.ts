@@ -4,7 +4,7 @@ import { sha256Hex } from '../../base/sha256-hex.ts';
 import type { CommandRunner } from '../exec/command.ts';
 import { dropTable, loadRules } from '../network/nft-table.ts';
 import { listLinks, type Link } from '../network/list-links.ts';
-import { buildChain, buildTable, runLines, silenceLines } from './host-network.ts';
+import { buildChain, buildTable, runLines, silenceLines, keepIfLoaded } from './host-network.ts';
 import { formatMarks, type MarkedRow, type Switch } from './open-switch.ts';
 
 export interface Uplink {
@@ -73,7 +73,7 @@ async function connect(deps: UplinkDeps, bridge: string, parent: Link, signal: A
   if (!isBridge) refuseUsed(parent);
   const isJoined = isBridge
     ? own?.master === parent.ifname
-    : tables.get(tableOf(bridge)) === splice(bridge, own, parent).digest;
+    : keepIfLoaded(commands, tables, splice(bridge, own, parent));
   if (isJoined && own?.mtu === parent.mtu && own.flags.includes('UP')) return;
   // A high MAC address, because a Linux bridge without an explicit one adopts the lowest of its ports.
   const hwaddr = `fe:${(bridge.slice(2, 12).match(/../g) ?? []).join(':')}`;

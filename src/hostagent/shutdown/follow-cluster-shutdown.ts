@@ -83,7 +83,7 @@ async function followShutdown(deps: HostAgentDeps, informers: Watched, signal: A
     const { request, state } = findHostStep(informers) ?? {};
     if (request === undefined) return;
     if (progress.state === 'PoolsClosed' && state !== 'ClosingPools')
-      progress = { state: 'CephStopped', failed: !(await stopCeph(deps)) };
+      progress = { state: 'CephStopped', failed: !(await stopCeph(deps, { isClusterWide: true })) };
     if (!isUnheard(informers.members.get(deps.memberName)))
       await reportStopped(deps, informers.instances.list(), signal);
     const reported = informers.members.get(deps.memberName)?.status?.shutdown;

@@ -61,9 +61,9 @@ export function stopHostInstances(
   });
 }
 
-export function stopCeph({ host, logger }: ShutdownDeps): Promise<boolean> {
+export function stopCeph({ host, logger }: ShutdownDeps, scope = { isClusterWide: false }): Promise<boolean> {
   return attempt(logger, 'stop the Ceph daemons', async () => {
-    await host.ceph?.stop(neverAborted);
+    await host.ceph?.stop(neverAborted, scope);
     return true;
   });
 }

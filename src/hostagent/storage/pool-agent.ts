@@ -58,12 +58,14 @@ export interface PoolAgentDeps extends AgentTools, HealthDeps {
  * delete a pool with volumes.
  */
 export function createPoolAgent(deps: PoolAgentDeps): Reconcile {
+  /** The UIDs of the pools that this process has seen open. */
+  const opened = new Set<string>();
   return createMemberPartAgent(deps, {
     resource,
     informer: deps.pools,
     records: deps.records,
     isUsedHere: (stored) => waitsForGuests(stored, deps.memberName),
-    create: (stored, record, signal) => reconcilePool(deps, stored, record, signal),
+    create: (stored, record, signal) => reconcilePool({ ...deps, opened }, stored, record, signal),
     async tearDown(name, record, signal) {
       if (!(await mayTouch(deps.paths, locatePool(deps.drivers, name, record), record, signal)))
         return deps.paths?.releasePool(name);
@@ -103,7 +105,7 @@ export async function tearDownPool(
 }
 
 async function reconcilePool(
-  deps: PoolAgentDeps,
+  deps: PoolAgentDeps & { readonly opened: Set<string> },
   stored: StoragePool,
   known: PoolRecord | undefined,
   signal: AbortSignal,
@@ -120,7 +122,11 @@ async function reconcilePool(
   const source = isKnown ? known.source : (wanted ?? driver.defaultSource(deps.defaultDirectory, name));
   const record = { uid, driver: driver.name, source, settings: settingsOf(stored, deps), member: memberName };
   const { pool } = locatePool(drivers, name, record);
-  const beforeOpen = (): Promise<void> => requireUniqueHostname(deps, stored, isKnown, signal);
+  const drift = { wasClosed: false };
+  const beforeOpen = (): Promise<void> => {
+    drift.wasClosed = deps.opened.has(uid);
+    return requireUniqueHostname(deps, stored, isKnown, signal);
+  };
   if (!isKnown) {
     await beforeOpen();
     if (
@@ -138,6 +144,14 @@ async function reconcilePool(
     { pool, isMade, isKnown, beforeOpen, ...sizeOf(stored) },
     signal,
   );
+  if (drift.wasClosed)
+    deps.events.record(
+      stored,
+      'Warning',
+      'Repaired',
+      `member ${memberName} had lost the pool's mount, which is restored`,
+    );
+  deps.opened.add(uid);
   const had = known ?? (observed.exists ? {} : sizeOf(stored));
   const { sizeBytes, usage = measured, ...ofSize } = await resize({ driver, pool }, had, stored, signal);
   const sized = { ...record, sizeBytes };

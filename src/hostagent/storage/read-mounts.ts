@@ -20,6 +20,6 @@ export async function readMounts(): Promise<readonly Mount[]> {
     });
 }
 
-function unescapeWord(word: string): string {
+export function unescapeWord(word: string): string {
   return word.replaceAll(/\\(\d{3})/g, (_, code: string) => String.fromCharCode(Number.parseInt(code, 8)));
 }

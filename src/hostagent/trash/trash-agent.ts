@@ -5,6 +5,7 @@ import { trashItems as resource, backupRestores } from '../../api/generated/reso
 import type { TrashItem } from '../../api/generated/trash-item.ts';
 import { readyCondition } from '../../api/report-condition.ts';
 import { erasingReason, readTrashDisk, trashFinalizer, isStrayItem } from '../../api/storage/trash.ts';
+import { earliestNow } from '../../base/clock.ts';
 import { dropTrashItem } from '../../runtime/drop-trash-item.ts';
 import type { Informer } from '../../runtime/informer.ts';
 import type { WorkResult } from '../../runtime/work-queue.ts';
@@ -41,7 +42,7 @@ export async function reconcileItem(
   if (metadata.deletionTimestamp !== undefined) return erase(deps, stored, signal);
   if (status?.spaceNeeded === true)
     return dropTrashItem(deps, stored, `pool ${spec.pool} needs the space for a restore`, signal);
-  const leftMs = Date.parse(spec.expiresAt) - clock.now();
+  const leftMs = Date.parse(spec.expiresAt) - earliestNow(clock);
   if (leftMs <= 0) return dropTrashItem(deps, stored, undefined, signal);
   if (!(await disks.has(spec.pool, readTrashDisk(stored), signal)))
     return dropTrashItem(deps, stored, `its disk is missing from pool ${spec.pool}`, signal);

@@ -15,6 +15,7 @@ import {
   defaultRetentionHours,
   isStrayItem,
 } from '../../api/storage/trash.ts';
+import { latestNow } from '../../base/clock.ts';
 import type { Informer } from '../../runtime/informer.ts';
 import { uidOf, type AgentTools } from '../agent-tools.ts';
 import type { InstanceDisks } from '../instance/disk/instance-disks.ts';
@@ -22,7 +23,7 @@ import { ownerOfVolume, volumeName } from '../instance/names.ts';
 import { locateSnapshot } from '../snapshot/locate-snapshot.ts';
 import { buildItem, isTemporary, type DiskOwner, type Erasure } from './build-item.ts';
 import { createItem } from './create-item.ts';
-import { type StrayItems } from './stray-items.ts';
+import type { StrayItems } from './stray-items.ts';
 
 export interface TrashDeps extends Pick<AgentTools, 'clock' | 'clusterApi' | 'events' | 'memberName'> {
   readonly clusters: Pick<Informer<Cluster>, 'get'>;
@@ -224,7 +225,7 @@ export class Trash {
   ): Promise<void> {
     const { clock, clusterApi, disks, events, memberName } = this.#deps;
     const member = (await disks.isShared(pool)) ? undefined : memberName;
-    const times = { nowMs: clock.now(), retentionHours: this.#readHours() || defaultRetentionHours };
+    const times = { nowMs: latestNow(clock), retentionHours: this.#readHours() || defaultRetentionHours };
     const item = buildItem(owner, { ...cause, ...times, pool, disk, member, sizeBytes });
     this.#expect(disk);
     await createItem(clusterApi, item, signal);

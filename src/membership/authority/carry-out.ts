@@ -1,6 +1,7 @@
 import { X509Certificate } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import type { ApiServer } from '../../apiserver/api-server.ts';
+import { earliestNow } from '../../base/clock.ts';
 import { describeError } from '../../base/describe-error.ts';
 import { withAuthorities, type TrustingKubeconfig } from '../client/kubeconfig-authorities.ts';
 import { withRenewedUsers, type UsersFile } from '../certificates/renew-users.ts';
@@ -85,7 +86,7 @@ async function editKubeconfig(
     const signing = { certPem, keyPem, trusted: [formerCert, newCert] };
     await kubeconfig.edit<TrustingKubeconfig & UsersFile>(async (file) => {
       const trusting = withAuthorities(file, authorities);
-      const renewed = await withRenewedUsers(trusting ?? file, signing, clock.now());
+      const renewed = await withRenewedUsers(trusting ?? file, signing, earliestNow(clock));
       return renewed ?? trusting;
     });
   } catch (error) {

@@ -2,7 +2,7 @@ import { X509Certificate } from 'node:crypto';
 import { apiError } from '../../api/api-error.ts';
 import type { RotationStep } from '../../api/cluster/authority.ts';
 import { formatTimestamp } from '../../api/formats/timestamp.ts';
-import type { Clock } from '../../base/clock.ts';
+import { type Clock, earliestNow } from '../../base/clock.ts';
 import { createAuthority, type KeyedCertificate } from '../pki/certificates.ts';
 import { createPrivateKeyPem } from '../pki/keys.ts';
 import { isOpen, type CaRotation, type OpenRotation } from './rotation-record.ts';
@@ -96,7 +96,7 @@ async function createNext({
   // Keep the subject. The two CAs are distinguished by the key identifier in each certificate.
   const id = /^CN=muster-(.+)$/.exec(new X509Certificate(certPem).subject)?.[1] ?? 'cluster';
   const newKey = createPrivateKeyPem();
-  const newCert = await createAuthority(id, newKey, clock.now());
+  const newCert = await createAuthority(id, newKey, earliestNow(clock));
   const startedAt = formatTimestamp(clock.now());
   return { startedAt, formerCert: certPem, newCert, keys: { former: keyPem, new: newKey } };
 }

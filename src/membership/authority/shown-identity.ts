@@ -1,7 +1,7 @@
 import { X509Certificate } from 'node:crypto';
 import type { ApiServer } from '../../apiserver/api-server.ts';
 import type { CertificateAndKey } from '../../apiserver/http/shown-certificates.ts';
-import type { Clock } from '../../base/clock.ts';
+import { type Clock, earliestNow } from '../../base/clock.ts';
 import { signMemberCertificate } from '../pki/certificates.ts';
 import { publicKeyPemOf } from '../pki/keys.ts';
 import type { MemberIdentity } from '../files/member-identity.ts';
@@ -29,7 +29,7 @@ export async function describeShown(
   const tls = { certPem: certPem + authority.certPem, keyPem };
   if (shown.certPem === authority.certPem) return { tls };
   const request = { name, hosts: listHosts(certPem), publicKeyPem: publicKeyPemOf(keyPem) };
-  const outward = await signMemberCertificate(shown, request, clock.now());
+  const outward = await signMemberCertificate(shown, request, earliestNow(clock));
   return { tls, outward: { certPem: outward + shown.certPem, keyPem } };
 }
 

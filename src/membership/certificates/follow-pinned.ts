@@ -1,6 +1,7 @@
 import { readFile } from 'node:fs/promises';
 import type { ApiServer } from '../../apiserver/api-server.ts';
 import type { PinnedCertificates } from '../../apiserver/http/shown-certificates.ts';
+import { earliestNow } from '../../base/clock.ts';
 import { describeError } from '../../base/describe-error.ts';
 import { listHosts } from '../authority/shown-identity.ts';
 import type { OwnMember } from '../files/member-identity.ts';
@@ -41,12 +42,12 @@ async function providePinned({ dataDir, identity, clock }: OwnMember): Promise<P
   const memberPem = await readFile(dataDir.memberCert, 'utf8');
   let certPem = await readFile(dataDir.lxdCert, 'utf8').catch(() => '');
   if (!isAnchorCurrent(certPem, authority, memberPem)) {
-    certPem = await signAnchor(authority, listHosts(memberPem), clock.now());
+    certPem = await signAnchor(authority, listHosts(memberPem), earliestNow(clock));
     await writeFileAtomically(dataDir.lxdCert, certPem, 0o644);
   }
   const keyPem = deriveAnchorKey(authority);
   return {
     anchor: { certPem: certPem + authority.certPem, keyPem },
-    leaf: { certPem: await signLeaf({ certPem, keyPem }, clock.now()), keyPem },
+    leaf: { certPem: await signLeaf({ certPem, keyPem }, earliestNow(clock)), keyPem },
   };
 }

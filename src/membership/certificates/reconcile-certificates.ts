@@ -6,12 +6,13 @@ import type { Member, MemberStatus } from '../../api/generated/member.ts';
 import { agentComponent } from '../../api/names.ts';
 import { keyOf } from '../../api/resource.ts';
 import type { ApiServer } from '../../apiserver/api-server.ts';
+import { earliestNow } from '../../base/clock.ts';
 import { describeError } from '../../base/describe-error.ts';
 import { isRenewalDue, evaluateExpiry } from '../../reconcilers/certificate-expiry.ts';
-import { isAborted } from '../../runtime/backoff.ts';
+import { isAborted, pause } from '../../runtime/backoff.ts';
 import type { ClusterApi } from '../../runtime/cluster-api.ts';
 import { createInformer } from '../../runtime/create-informer.ts';
-import { followChanges } from '../../runtime/follow-changes.ts';
+import { followChanges, type ChangeSource } from '../../runtime/follow-changes.ts';
 import { createEventRecorder, type EventRecorder } from '../../runtime/record-event.ts';
 import { listHosts, showIdentity } from '../authority/shown-identity.ts';
 import { apiCertificatePlace, parseApiCertificateSecret } from '../client/api-certificate-secret.ts';
@@ -31,6 +32,8 @@ export interface CertificatesDeps {
   /** Authenticates as a controller. */
   readonly clusterApi: ClusterApi;
   readonly kubeconfig: KubeconfigEditor;
+  /** Announces that the time has been corrected. */
+  readonly clockChanges?: ChangeSource;
 }
 
 /** The custom certificate that is being served to clients. */
@@ -64,10 +67,10 @@ export async function reconcileCertificates(deps: CertificatesDeps, signal: Abor
     logger,
   });
   const telling = events.run(signal);
-  using changes = followChanges([informer], clock);
   const shown: Shown = {};
   // Wait for the informer to sync, or it would appear that there is no custom certificate.
-  await Promise.race([informer.synced, changes.wait(lookEveryMs, signal)]);
+  await Promise.race([informer.synced, pause(clock, lookEveryMs, signal)]);
+  using changes = followChanges([informer, deps.clockChanges ?? []].flat(), clock);
   while (!isAborted(signal)) {
     const isDone = await look(
       deps,
@@ -205,7 +208,7 @@ async function renewOwn({ context, apiServer }: CertificatesDeps): Promise<numbe
   const { dataDir, identity, config, clock, logger } = context;
   const certificate = new X509Certificate(await readFile(dataDir.memberCert, 'utf8'));
   const expiresMs = certificate.validToDate.getTime();
-  if (!isRenewalDue(certificate.validFromDate.getTime(), expiresMs, clock.now())) return expiresMs;
+  if (!isRenewalDue(certificate.validFromDate.getTime(), expiresMs, earliestNow(clock))) return expiresMs;
   const signed = { name: config.name, hosts: listHosts(certificate.toString()) };
   const { certPem } = await signIdentity(dataDir, identity, signed, clock);
   await showIdentity(apiServer, identity, { name: config.name, certPem }, clock);
@@ -220,7 +223,7 @@ async function renewUsers({ context, kubeconfig }: CertificatesDeps): Promise<vo
   const fields = { file: kubeconfig.path };
   try {
     const isRenewed = await kubeconfig.edit<UsersFile>((file) =>
-      withRenewedUsers(file, identity.authority, clock.now()),
+      withRenewedUsers(file, identity.authority, earliestNow(clock)),
     );
     if (isRenewed) logger.info(fields, 'the certificate in the kubeconfig of this host was renewed');
   } catch (error) {

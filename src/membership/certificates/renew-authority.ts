@@ -1,7 +1,7 @@
 import { X509Certificate } from 'node:crypto';
 import { isApiError } from '../../api/api-error.ts';
 import { configMaps, type ConfigMap } from '../../api/builtin.ts';
-import type { Clock } from '../../base/clock.ts';
+import { type Clock, earliestNow } from '../../base/clock.ts';
 import { authorityCertificateKey, authorityPlace, readSuccessor } from '../client/authority-certificate.ts';
 import type { ClusterApi } from '../../runtime/cluster-api.ts';
 import { createAuthority, type KeyedCertificate } from '../pki/certificates.ts';
@@ -17,7 +17,7 @@ const dayMs = 24 * 3_600_000;
 const aheadMs = 365 * dayMs;
 
 /**
- * Returns the CA certificate to use. In its last year, that is a new certificate for the same key, shared by all members.
+ * Returns the CA certificate to use. In its last year, or if it is not valid yet, that is a new certificate for the same key, shared by all members.
  * Certificates signed under either stay valid, because the key is unchanged.
  */
 export async function renewAuthority(
@@ -25,7 +25,7 @@ export async function renewAuthority(
   deps: RenewAuthorityDeps,
   signal: AbortSignal,
 ): Promise<string> {
-  if (!isDue(own.certPem, deps.clock.now())) return own.certPem;
+  if (!isDue(own.certPem, earliestNow(deps.clock))) return own.certPem;
   try {
     return await takeOrMake(own, deps, signal);
   } catch (error) {
@@ -40,7 +40,7 @@ async function takeOrMake(
   deps: RenewAuthorityDeps,
   signal: AbortSignal,
 ): Promise<string> {
-  const nowMs = deps.clock.now();
+  const nowMs = earliestNow(deps.clock);
   const stored = await deps.clusterApi.get(configMaps, authorityPlace, signal);
   const offered = readSuccessor(stored, own.certPem);
   if (offered !== undefined && !isDue(offered, nowMs)) return offered;
@@ -60,7 +60,7 @@ function readAuthorityId(certPem: string): string {
 function isDue(certPem: string, nowMs: number): boolean {
   const { validFromDate, validToDate } = new X509Certificate(certPem);
   const lifeMs = validToDate.getTime() - validFromDate.getTime();
-  return nowMs >= validToDate.getTime() - Math.min(aheadMs, lifeMs / 3);
+  return nowMs < validFromDate.getTime() || nowMs >= validToDate.getTime() - Math.min(aheadMs, lifeMs / 3);
 }
 
 /** Stores the renewed certificate. If several members try at once, one succeeds and the others get a conflict. */

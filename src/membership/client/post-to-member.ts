@@ -28,7 +28,8 @@ export interface MemberRequest {
   /** The member's address, as `host:port`. */
   readonly address: string;
   readonly path: string;
-  readonly content: object;
+  /** Without it, the request is a GET. */
+  readonly content?: object;
 }
 
 export interface MemberReply {
@@ -36,6 +37,8 @@ export interface MemberReply {
   readonly body: Readonly<Record<string, unknown>>;
   /** The reason for a rejection. */
   readonly message: string;
+  /** The clock of the member's host, to half a second. */
+  readonly dateMs?: number;
   /** The leader's `host:port`, if the request needs the leader and reached another member. */
   readonly leaderAddress?: string;
 }
@@ -81,12 +84,14 @@ export async function postToMember(
   const headers = { 'content-type': 'application/json', accept: 'application/json' };
   try {
     const request = connection
-      .begin({ method: 'POST', path, headers }, connecting.signal)
+      .begin({ method: content === undefined ? 'GET' : 'POST', path, headers }, connecting.signal)
       .once('socket', (socket) => socket.once('secureConnect', () => connecting.lift()))
       .on('error', () => undefined)
       .end(JSON.stringify(content));
     const [response] = (await once(request, 'response')) as [IncomingMessage]; // the event's argument type
-    return readReply(response.statusCode ?? 0, asObject(parseJson(await text(response))));
+    const reply = readReply(response.statusCode ?? 0, asObject(parseJson(await text(response))));
+    const dateMs = Date.parse(response.headers.date ?? '') + 500;
+    return Number.isNaN(dateMs) ? reply : { ...reply, dateMs };
   } catch (error) {
     connecting.signal.throwIfAborted();
     throw error;

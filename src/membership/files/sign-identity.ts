@@ -1,4 +1,4 @@
-import type { Clock } from '../../base/clock.ts';
+import { type Clock, earliestNow } from '../../base/clock.ts';
 import type { DataDir } from './data-dir.ts';
 import type { MemberIdentity } from './member-identity.ts';
 import { writeFileAtomically } from './write-file.ts';
@@ -26,7 +26,7 @@ export async function signIdentity(
   const publicKeyPem = publicKeyPemOf(keyPem);
   for (;;) {
     const by = { certPem: authority.certPem, keyPem: authority.keyPem };
-    const nowMs = clock.now();
+    const nowMs = earliestNow(clock);
     const certPem = await signMemberCertificate(by, { name, hosts, publicKeyPem }, nowMs);
     const controllerPem = await signControllerCertificate(by, { name, publicKeyPem }, nowMs);
     await writeFileAtomically(dataDir.memberCert, certPem, 0o644);

@@ -3,7 +3,7 @@ import { findLevelProblem, ownFeatureLevels } from '../../api/cluster/feature-le
 import { clusters, members } from '../../api/generated/resources.ts';
 import { clusterName } from '../../api/names.ts';
 import { musterApiVersion } from '../../api/meta.ts';
-import type { Clock } from '../../base/clock.ts';
+import { type Clock, earliestNow } from '../../base/clock.ts';
 import type { Logger } from '../../base/logger.ts';
 import type { Membership, Peer } from '../../consensus/membership/membership.ts';
 import { createNodeId } from '../../consensus/membership/peer-entry.ts';
@@ -69,7 +69,7 @@ export async function acceptJoin(
     id: peer.id,
     authority,
     ...(exchange === undefined ? {} : { exchange }),
-    certPem: await signMemberCertificate(authority, certificate, deps.clock.now()),
+    certPem: await signMemberCertificate(authority, certificate, earliestNow(deps.clock)),
     // The new member asks the first peer first. Other members may not know its key yet.
     peers: withFirst(deps.membership.peers.list(), ({ name }) => name === deps.memberName),
   };

@@ -9,6 +9,8 @@ export interface CephDeps {
   readonly listMembers: () => readonly Member[];
   /** Returns the names of the StoragePools on the managed Ceph cluster. */
   readonly listPools: () => readonly string[];
+  /** Whether the whole cluster is being shut down. */
+  readonly isShuttingDown?: () => boolean;
   readonly now: () => number;
 }
 

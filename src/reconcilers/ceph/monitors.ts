@@ -20,13 +20,13 @@ const patienceMs = 10 * 60_000;
  * none that loses the quorum.
  */
 export const monitors: Step<Draft<CephCluster>, CephDeps> = {
-  run(draft, { listMembers, now }) {
+  run(draft, { isShuttingDown, listMembers, now }) {
     const { status } = draft;
     const members = listMembers();
     const report = findReport(draft);
     if (report !== undefined) status.founded = true;
     const seats = status.monitors ?? [];
-    status.awaitsMembers = members.some(isLate) || undefined;
+    status.awaitsMembers = members.some(isLate) || isShuttingDown?.() === true || undefined;
     if (status.founded !== true) {
       const founders = seats.filter((seat) => !isLeaving(seat, members));
       status.monitors = founders.length > 0 ? founders : listSpares(seats, members).slice(0, 1);

@@ -1,4 +1,4 @@
-import { isTrue, type ConditionText } from '../../api/conditions.ts';
+import { isTrue, type ConditionText, findCondition } from '../../api/conditions.ts';
 import type { FenceDevice } from '../../api/generated/fence-device.ts';
 import type { Image } from '../../api/generated/image.ts';
 import type { Instance } from '../../api/generated/instance.ts';
@@ -89,12 +89,18 @@ export function foreseeFailure(lost: readonly string[], deps: FailureDeps): Fail
 /** Returns why the failure would lose the quorum, if so. Unlike an evacuated member, a failed one cannot hand over its vote. */
 export function evaluateLoss(lost: readonly string[], members: readonly Member[]): string | undefined {
   const voters = members.filter(({ status }) => status?.databaseRole === 'voter');
-  const left = voters.filter(
+  const online = voters.filter(
     ({ metadata, status }) => !lost.includes(metadata.name) && isTrue(status, 'Online'),
-  ).length;
+  );
+  // A voter that cannot append to its log cannot confirm a write.
+  const full = online
+    .filter(({ status }) => findCondition(status, 'DiskPressure')?.reason === 'DiskFull')
+    .map(({ metadata }) => metadata.name);
+  const left = online.length - full.length;
   const needed = quorumOf(voters.length);
+  const cause = full.length === 0 ? '' : ` (the disk of ${full.join(', ')} is full)`;
   return left < needed
-    ? `the database has no quorum without ${lost.join(', ')}: votes left ${left}, needed ${needed}`
+    ? `the database has no quorum without ${lost.join(', ')}: votes left ${left}${cause}, needed ${needed}`
     : undefined;
 }
 
@@ -104,6 +110,14 @@ function findCommonObstacle(
   quorumProblem: string | undefined,
 ): Outcome | undefined {
   if (quorumProblem !== undefined) return down('NoQuorum', 'nothing is healed without a quorum');
+  const stopped = members.find(
+    (one) => lost.includes(one.metadata.name) && isUnheard(one) && one.status?.shutDownAt !== undefined,
+  );
+  if (stopped !== undefined && lost.length === 1)
+    return down(
+      'Unconfirmed',
+      `${stopped.metadata.name} was shut down on purpose, so nothing is healed until you confirm that its host is off`,
+    );
   return areMostUnreachable(members, lost)
     ? down(
         'Unconfirmed',

@@ -93,7 +93,7 @@ function chooseIpv4({ port, network, isFree }: Asking, seen: readonly string[]):
     walkRanges(ranges, port.metadata.name).find(isFree) ??
     blocked(
       'NoFreeAddress',
-      `all ${countRanges(ranges)} addresses of network ${name} are in use; use a larger subnet`,
+      `all ${countRanges(ranges)} addresses of network ${name} are in use; ${ipv4.dhcpRanges.length > 0 ? 'widen ipv4.dhcp.ranges' : 'use a larger subnet'}`,
     )
   );
 }

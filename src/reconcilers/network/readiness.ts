@@ -1,4 +1,4 @@
-import type { Network } from '../../api/generated/network.ts';
+import type { Network, NetworkStatusMember } from '../../api/generated/network.ts';
 import { lacksParent } from '../../api/network/parent-network.ts';
 import { createdOnMembers, type ReadyDeps } from '../created-on-members.ts';
 import type { Draft } from '../draft.ts';
@@ -16,6 +16,8 @@ export const readiness: Step<Draft<Network>, ReadyDeps> = {
       return blocked('NoParent', message, true);
     }
     const outcome = createdOnMembers(members, online, draft.metadata.generation);
+    const cut = describeCutPairs(members, online);
+    if (outcome.kind === 'settled' && cut !== undefined) return blocked('TunnelBlocked', cut);
     const walled = members.filter(({ firewall }) => firewall !== undefined).map(({ name }) => name);
     if (outcome.kind !== 'settled' || walled.length === 0) return outcome;
     return {
@@ -24,3 +26,17 @@ export const readiness: Step<Draft<Network>, ReadyDeps> = {
     };
   },
 };
+
+/** Names the pairs of online members whose probes fail. */
+function describeCutPairs(
+  parts: readonly NetworkStatusMember[],
+  online: readonly string[],
+): string | undefined {
+  const cuts = parts
+    .flatMap(({ name, unreachable = [] }) =>
+      unreachable.map(({ member, message }) => ({ pair: [name, member].toSorted(), message })),
+    )
+    .filter(({ pair }) => pair.every((name) => online.includes(name)));
+  const pairs = new Set(cuts.map(({ pair }) => pair.join(' to ')));
+  return cuts[0] && `the tunnel from ${enumerate([...pairs].toSorted())} does not work: ${cuts[0].message}`;
+}

@@ -8,7 +8,7 @@ import { images } from '../../api/generated/resources.ts';
 import { importerOf } from '../../api/image/image-source.ts';
 import { resourcePath, type ObjectName } from '../../api/resource.ts';
 import { exportedAnnotation } from '../../api/storage/snapshot-content.ts';
-import { systemClock } from '../../base/clock.ts';
+import { systemClock, latestNow } from '../../base/clock.ts';
 import { withQuery } from '../../runtime/request.ts';
 import { sendContent } from '../../runtime/send-content.ts';
 import { isReady, temporaryMs, waitFor, type Client } from '../client.ts';
@@ -28,7 +28,7 @@ export function stageDisk(
   const { apiVersion, kind } = images;
   const name = `${job.created === undefined ? 'restore' : 'import'}-${randomBytes(4).toString('hex')}`;
   const metadata = { name, namespace: job.user.namespace, annotations: { [exportedAnnotation]: 'true' } };
-  const expiresAt = formatTimestamp(systemClock.now() + temporaryMs);
+  const expiresAt = formatTimestamp(latestNow(job.own.clock ?? systemClock) + temporaryMs);
   const spec = { source: { file: name, member }, digest, type, expiresAt };
   return supplyImage(job, { apiVersion, kind, metadata, spec }, fill);
 }

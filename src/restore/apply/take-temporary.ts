@@ -5,7 +5,7 @@ import { evaluateCapture } from '../../api/capture/evaluate-capture.ts';
 import { findCondition } from '../../api/conditions.ts';
 import { snapshots } from '../../api/generated/resources.ts';
 import type { Snapshot, SnapshotOf } from '../../api/generated/snapshot.ts';
-import { systemClock } from '../../base/clock.ts';
+import { systemClock, latestNow } from '../../base/clock.ts';
 import { describeState, isReady, waitUntil } from '../client.ts';
 import { createMarked, ignoreCancellation, listTouched, remove, type Job } from '../restore-job.ts';
 
@@ -17,7 +17,7 @@ export async function takeTemporary(job: Job, of: SnapshotOf, withVolumes = fals
     namespace: job.user.namespace,
   } as const;
   const wanted = buildCapture(
-    { ...request, nowMs: systemClock.now(), spec: withVolumes ? { withVolumes } : {} },
+    { ...request, nowMs: latestNow(job.own.clock ?? systemClock), spec: withVolumes ? { withVolumes } : {} },
     of,
   );
   return waitUntil(job.user, snapshots, await createMarked(job, snapshots, wanted), (seen) => {

@@ -1,7 +1,13 @@
 import { isOverdue } from '../../api/cluster/backup.ts';
 import { isDrillNamespace } from '../../api/cluster/drill.ts';
 import { needsRebootCondition } from '../../api/cluster/upgrade.ts';
-import { findCondition, isTrue, type Conditioned } from '../../api/conditions.ts';
+import {
+  findCondition,
+  isTrue,
+  type Conditioned,
+  clockCondition,
+  degradedCondition,
+} from '../../api/conditions.ts';
 import type { BackupSchedule } from '../../api/generated/backup-schedule.ts';
 import {
   backupSchedules,
@@ -11,6 +17,7 @@ import {
   members,
   storagePools,
   instanceSets,
+  networks,
 } from '../../api/generated/resources.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
 import type { StoreView } from '../../apiserver/admission/store-view.ts';
@@ -50,6 +57,14 @@ export function formatCluster({ list }: Pick<StoreView, 'list'>, nowMs: number):
       ['online', 'Whether the member is online.', holds('Online')],
       ['evacuated', 'Whether the member is evacuated.', ({ spec }) => spec.evacuated === true],
       ['needs_reboot', "Whether the member's host needs a reboot.", holds(needsRebootCondition)],
+      [
+        'clock_wrong',
+        "Whether the member distrusts its host's clock.",
+        ({ status }) => findCondition(status, clockCondition)?.status === 'False',
+      ],
+    ]),
+    ...describe('muster_network', list(networks), 'name', [
+      ['ready', 'Whether it works on all online members.', holds('Ready')],
     ]),
     ...describe('muster_cluster_pool', list(storagePools), 'pool', [
       ['healthy', 'Whether no member reports a warning for it.', holds('Healthy')],
@@ -62,7 +77,15 @@ export function formatCluster({ list }: Pick<StoreView, 'list'>, nowMs: number):
       'muster_instance',
       list(instances).filter(({ metadata }) => !isDrillNamespace(metadata.namespace)),
       'name',
-      [['ready', 'Whether the instance matches its spec.', holds('Ready')], survivable],
+      [
+        ['ready', 'Whether the instance matches its spec.', holds('Ready')],
+        survivable,
+        [
+          'degraded',
+          'Whether it is short of memory or disk space, or has lost lxcfs.',
+          holds(degradedCondition),
+        ],
+      ],
     ),
     ...describe('muster_instance_set', list(instanceSets), 'name', [survivable]),
     ...describe('muster_backup', list(backupSchedules), 'schedule', listBackupReadings(nowMs)),

@@ -69,10 +69,24 @@ const families: readonly Family[] = [
 ];
 
 const spaceGauges: Readonly<Record<string, readonly [help: string, read: (space: DiskSpace) => number]>> = {
-  size: ['Size of the root disk.', ({ sizeBytes }) => sizeBytes],
-  free: ['Free space on the root disk.', ({ sizeBytes, usedBytes }) => Math.max(0, sizeBytes - usedBytes)],
-  avail: ['Space on the root disk that is available for writes.', ({ availableBytes }) => availableBytes],
+  size: ['Size of the root disk or volume.', ({ sizeBytes }) => sizeBytes],
+  free: [
+    'Free space on the root disk or volume.',
+    ({ sizeBytes, usedBytes }) => Math.max(0, sizeBytes - usedBytes),
+  ],
+  avail: [
+    'Space on the root disk or volume that is available for writes.',
+    ({ availableBytes }) => availableBytes,
+  ],
 };
+
+const memoryCounters = {
+  lxd_memory_OOM_kills_total: ['Processes that the OOM killer has ended.', 'oomKills'],
+  muster_instance_memory_stall_seconds_total: [
+    'Time for which all processes have waited for memory.',
+    'memoryStallSeconds',
+  ],
+} as const;
 
 function memoryOf({ memoryLimitBytes = Infinity }: InstanceUsage): number {
   return Math.min(memoryLimitBytes, totalmem());
@@ -95,12 +109,24 @@ export function formatUsage(member: string, all: HostUsage | undefined): string 
     name: `lxd_filesystem_${name}_bytes`,
     type: 'gauge',
     help,
-    samples: instances.map(({ labels, usage: { space } }) => [
-      { ...labels, mountpoint: '/' },
-      space && read(space),
-    ]),
+    samples: instances.flatMap(({ labels, usage: { space, volumes } }) =>
+      Object.entries({ '/': space, ...volumes }).map(
+        ([mountpoint, one]) => [{ ...labels, mountpoint }, one && read(one)] as const,
+      ),
+    ),
   }));
-  return formatMetrics([...measure('lxd', instances), ...spaces, ...measure('muster_member', [host])]);
+  const counters = Object.entries(memoryCounters).map(([name, [help, field]]): MetricFamily => ({
+    name,
+    type: 'counter',
+    help,
+    samples: instances.map(({ labels, usage }) => [labels, usage[field]]),
+  }));
+  return formatMetrics([
+    ...measure('lxd', instances),
+    ...spaces,
+    ...counters,
+    ...measure('muster_member', [host]),
+  ]);
 }
 
 function measure(prefix: string, measured: readonly Measured[]): readonly MetricFamily[] {

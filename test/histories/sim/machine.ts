@@ -22,6 +22,7 @@ export interface Site {
   readonly directory: string;
   readonly raft: Raft;
   readonly levels: ReadonlyMap<string, number>;
+  readonly listMachines: () => readonly Machine[];
   readonly git: GitFetcher;
   readonly random: Random;
   readonly logger: Logger;
@@ -45,6 +46,7 @@ export class Machine {
   readonly kernel: Kernel;
   isOn = true;
   isCutOff = false;
+  clockSkewMs = 0;
   daemon: Daemon | undefined;
   readonly #site: Site;
 
@@ -54,6 +56,10 @@ export class Machine {
     this.dataDirectory = path.join(site.directory, name);
     this.kernel = new Kernel(this, site);
     this.#site = site;
+  }
+
+  readClock(): number {
+    return systemClock.now() + this.clockSkewMs;
   }
 
   reaches(other: Machine): boolean {
@@ -71,7 +77,7 @@ export class Machine {
         dataDir,
         config: await requireConfig(dataDir),
         identity: await readIdentity(dataDir),
-        clock: systemClock,
+        clock: { ...systemClock, now: () => this.readClock() },
         random: Math.random,
         logger: logger.child({ member: this.name }),
         paths: findReleasePaths(),
@@ -85,6 +91,14 @@ export class Machine {
         platform: {
           openBroker: () => ({ ...commands, close: () => undefined }),
           openConsensus: () => Promise.resolve(new Replica(daemon, raft).open()),
+          witnesses: {
+            askPeer: ({ address }) => {
+              const other = this.#site.listMachines().find((one) => one.address === address);
+              return Promise.resolve(other?.daemon && this.reaches(other) ? other.readClock() : undefined);
+            },
+            isSynchronized: () => Promise.resolve(false),
+            readBoot: () => Promise.resolve({ bootId: '', uptimeMs: performance.now() }),
+          },
           openGit: () => git,
           openHost: (_drivers, deps) => this.kernel.openHost(deps, daemon),
           useProxySettings: () => new DisposableStack(),

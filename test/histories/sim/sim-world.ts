@@ -69,6 +69,7 @@ export class SimWorld implements World {
       directory: this.directory,
       raft: this.raft,
       levels: this.levels,
+      listMachines: () => this.#machines,
       random: this.#random,
       logger: this.#logger,
       git: {
@@ -166,6 +167,10 @@ export class SimWorld implements World {
 
   setPoolSlow(member: string, isSlow: boolean): void {
     this.#find(member).kernel.isPoolSlow = isSlow;
+  }
+
+  setClockSkew(member: string, skewMs: number): void {
+    this.#find(member).clockSkewMs = skewMs;
   }
 
   changeLeader(): Promise<void> {

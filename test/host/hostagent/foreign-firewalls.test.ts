@@ -116,6 +116,27 @@ describe('host: firewalls of others', function () {
     });
   }
 
+  it('names the closed ports of a tunnel, unless a rule accepts them by address', async () => {
+    const tunnel = {
+      id: 7,
+      port: 4_789,
+      protocol: 'vxlan',
+      local: '169.254.113.1',
+      remotes: ['169.254.113.2'],
+      outerRemotes: ['192.0.2.2'],
+    } as const;
+    const check = async (rule: string) => {
+      host.run('nft', `add rule inet host input ${rule} accept`);
+      return (
+        (await createObstacleFinder(host.inside(broker), systemClock)({ ...network, tunnel }, signal)) ?? ''
+      );
+    };
+    host.run('nft', 'table inet host { chain input { type filter hook input priority 0; policy drop; }; }');
+    assert.match(await check('iifname lan0'), /allow UDP port 51821 and 4789 from/);
+    assert.match(await check('ip saddr 192.0.2.0/24 udp dport 51821'), /allow UDP port 4789 from/);
+    assert.equal(await check('iifname "muster_wg*"'), '');
+  });
+
   it('reads the rules once for many looks', async () => {
     let count = 0;
     const counting: CommandRunner = {

@@ -84,6 +84,12 @@ describe('backup: retention', () => {
       );
     });
 
+  it('lets a backup from the future displace none', () => {
+    const dates = ['2037-01-01', '2027-01-03', '2027-01-02', '2027-01-01'];
+    const labels = buildLabels('CCCC').map((label, at) => ({ ...label, startedAt: dates[at] ?? '' }));
+    assert.deepEqual(listExpired(labels, labels[1] ?? assert.fail(), { keep: 2 }), [labels[3]]);
+  });
+
   it('keeps the one just made although the clock was set back', () => {
     const labels = buildLabels('CC');
     assert.deepEqual(listExpired(labels, labels[1] ?? assert.fail(), { keep: 1 }), [labels[0]]);

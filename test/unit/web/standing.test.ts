@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 
 import { cannotMoveReason } from '../../../src/api/placement/move.ts';
-import { isProblem } from '../../../web/model/standing.ts';
+import { isProblem } from '../../../src/api/standing.ts';
 
-describe('web/model/standing: moves', () => {
+describe('api/standing: moves', () => {
   const ready = { type: 'Ready', status: 'True' };
   const move = { to: 'n2', phase: 'Copying' };
   const lastMove = { to: 'n2', result: 'Failed', generation: 2 };
@@ -27,6 +27,26 @@ describe('web/model/standing: moves', () => {
         metadata: { name: 'web', generation: 2 },
         status: { state: 'Running', member: 'n1', conditions: [ready], ...status },
       };
-      assert.equal(isProblem(instance), want);
+      assert.equal(isProblem(instance, 0), want);
+    });
+});
+
+describe('api/standing: an instance that is not ready', () => {
+  for (const [reason, seconds, want] of [
+    ['DependencyNotReady', 5, false],
+    ['DependencyNotReady', 30, true],
+    ['Preparing', 600, false],
+  ] as const)
+    it(`is ${want ? 'a' : 'no'} problem after ${seconds} s with the reason ${reason}`, () => {
+      const conditions = [
+        { type: 'Ready', status: 'False', reason, lastTransitionTime: '1970-01-01T00:00:00Z' },
+      ];
+      const instance = {
+        apiVersion: 'muster.dev/v1alpha1',
+        kind: 'Instance',
+        metadata: { name: 'web' },
+        status: { member: 'n1', conditions },
+      };
+      assert.equal(isProblem(instance, seconds * 1_000), want);
     });
 });

@@ -8,7 +8,7 @@ import { findObstacle } from '../../api/rights.ts';
 import { formatPath, listFineChanges } from '../../model/changes.ts';
 import { summarize } from '../../model/form-texts.ts';
 import { referTo } from '../../model/kinds.ts';
-import { standingOf } from '../../model/standing.ts';
+import { standingOf } from '../../../src/api/standing.ts';
 import { capitalize, toSortKey } from '../../model/words.ts';
 import { Button } from '../../widgets/button.tsx';
 import { Ago, Badge, Card, Facts, Meter, ObjectLink, SmallTable } from '../../widgets/parts.tsx';

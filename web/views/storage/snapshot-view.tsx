@@ -19,7 +19,7 @@ import { readObject } from '../../api/read.ts';
 import { toCreate } from '../../model/writes.ts';
 import { askToWrite, commit } from '../../objects/commit.tsx';
 import { findKnownResource, referTo, type AnyResource } from '../../model/kinds.ts';
-import { standingOf } from '../../model/standing.ts';
+import { standingOf } from '../../../src/api/standing.ts';
 import { formatValue } from '../../model/words.ts';
 import { Actions } from '../../objects/actions.tsx';
 import { changeAll } from '../../objects/change.ts';

@@ -1,4 +1,4 @@
-import { findCondition } from '../../../api/conditions.ts';
+import { findCondition, degradedCondition } from '../../../api/conditions.ts';
 import { instanceProfiles, instanceType } from '../../../api/defaults.ts';
 import { humanizeBytes } from '../../../api/formats/quantity.ts';
 import type { Instance } from '../../../api/generated/instance.ts';
@@ -48,6 +48,7 @@ export function describeInstance(instance: Instance, expanded: ExpandedInstance,
       claim &&
         `${claim.holder} (${claim.action})${deadline === undefined ? '' : `, until ${deadline} at most`}`,
     ],
+    ['Degraded', findCondition(status, degradedCondition)?.message],
   ];
   return lines
     .map(([title, value]) => (value === undefined ? '' : `${title}: ${plainLine(value)}\n`))

@@ -1,6 +1,7 @@
 import { readFile } from 'node:fs/promises';
 import { Readable } from 'node:stream';
 import { applicationFile, maxApplicationBytes, parseApplication } from '../../../api/instance/application.ts';
+import { createDeadline } from '../../../base/deadline.ts';
 import { describeError } from '../../../base/describe-error.ts';
 import { asObject } from '../../../base/json-object.ts';
 import { findProxy } from '../../../base/net/outbound/find-proxy.ts';
@@ -10,6 +11,7 @@ import { readCommand } from '../../exec/stream-command.ts';
 import type { ReportProgress } from '../../jobs.ts';
 import { withIds } from '../../storage/disk-program.ts';
 import type { ContentSource } from '../image-store.ts';
+import { headManifest } from './head-manifest.ts';
 import { chooseManifest, toArchitecture, type Reference } from './reference.ts';
 import { openWorkshop, type Registry, type Workshop, type WorkshopDeps } from './workshop.ts';
 
@@ -72,9 +74,10 @@ const packWords = [
 ];
 
 export function createRegistryFinder(deps: WorkshopDeps): FindInRegistry {
+  const resolved: ResolvedTags = new Map();
   return async (desired, report, signal) => {
     report('reading the index');
-    const manifest = desired.manifest ?? (await findManifest(deps, desired, signal));
+    const manifest = desired.manifest ?? (await findManifest(deps, desired, resolved, signal));
     const open: RegistryImage['open'] = (until) =>
       Promise.resolve(
         Readable.from(pull(deps, { ...desired, manifest }, report, until), { objectMode: false }),
@@ -83,18 +86,35 @@ export function createRegistryFinder(deps: WorkshopDeps): FindInRegistry {
   };
 }
 
+/** By name and architecture: the digest of the document that the tag had, and the manifest that was chosen from it. */
+type ResolvedTags = Map<string, { readonly digest: string; readonly manifest: string }>;
+
+const resolvedMax = 1_000;
+const headMs = 30_000;
+
 async function findManifest(
   deps: WorkshopDeps,
   { registry, reference, architecture }: RegistryRequest,
+  resolved: ResolvedTags,
   signal: AbortSignal,
 ): Promise<string> {
   const name = `${reference.repository}${reference.version}`;
   const doing = `looking for ${name}`;
+  const key = `${name} ${architecture}`;
+  const known = resolved.get(key);
+  if (known !== undefined) {
+    using deadline = createDeadline(deps.clock, headMs, doing, signal);
+    if ((await headManifest(registry, reference, deadline.signal).catch(() => undefined)) === known.digest)
+      return known.manifest;
+  }
   await using workshop = await openWorkshop(deps, registry);
   const raw = await workshop.skopeo(doing, 'inspect', ['--raw', `docker://${name}`], signal);
   const cpuLevel = await readCpuLevel();
   const chosen = readWith(doing, raw, (document) => chooseManifest(document, architecture, cpuLevel));
-  return chosen ?? `sha256:${sha256Hex(raw)}`;
+  const digest = `sha256:${sha256Hex(raw)}`;
+  if (resolved.size >= resolvedMax) resolved.clear();
+  resolved.set(key, { digest, manifest: chosen ?? digest });
+  return chosen ?? digest;
 }
 
 /** Pulls by digest, because the tag may have moved since it was resolved. */

@@ -79,7 +79,9 @@ export class LivenessProbes {
       return `nothing is listening on port ${port}`;
     if (command === undefined) return undefined;
     const program = command[0]?.slice(0, longestProgram) ?? '';
-    const code = await runProbe(this.#clock, this.#driver, name, command).catch(() => undefined);
+    const code = await runProbe(this.#clock, this.#driver, name, { command, subject: 'liveness' }).catch(
+      () => undefined,
+    );
     if (code === undefined)
       return `${program} could not be run, or did not exit within ${probeTimeoutMs / 1_000} s`;
     return code === 0 ? undefined : `${program} exited with code ${code}`;

@@ -17,6 +17,7 @@ import type {
   InstanceStep,
   InstanceUsage,
   LogOptions,
+  InstanceRun,
 } from '../driver.ts';
 import { parseInstanceHostName } from '../names.ts';
 import { cgroupBaseOf, listCgroupRoots } from '../../cgroup/cgroup-places.ts';
@@ -139,6 +140,10 @@ class LxcDriver implements InstanceDriver {
     const init = (await this.#states.load(name))?.init;
     if (init === undefined || !(await isAlive(init))) return undefined;
     return readUsage(await this.#running.listCgroups(name), init.pid);
+  }
+
+  describeRun(name: string, signal: AbortSignal): Promise<InstanceRun | undefined> {
+    return this.#running.describeRun(name, signal);
   }
 
   async supply(name: string, values: InputValues | undefined, signal: AbortSignal): Promise<void> {

@@ -8,7 +8,7 @@ import { writeFileAtomic } from '../../exec/write-file-atomic.ts';
 import { enterSettings, setFrozen, thawBelow } from '../../cgroup/cgroup-files.ts';
 import { locateCgroup, payloadCgroup } from '../../cgroup/cgroup-places.ts';
 import { portUndoCommand } from '../../network/port-script.ts';
-import type { InstanceSpec } from '../driver.ts';
+import type { InstanceSpec, InstanceRun } from '../driver.ts';
 import { hasOnlyOtherMtu } from '../backend/other-mtu.ts';
 import { listDefaultDevices } from './default-devices.ts';
 import { findEndedProxies } from './ended-proxies.ts';
@@ -21,6 +21,7 @@ import type { LxcStart } from './lxc-state.ts';
 import type { LxcStates } from './lxc-states.ts';
 import { complaintsFile, type LxcTools } from './lxc-tools.ts';
 import type { MemberCgroup } from '../../cgroup/member-cgroup.ts';
+import { listMountPoints } from './nested-attachments.ts';
 import { buildBootScript, listMtuCommands, type PlugPlaces } from './plug-devices.ts';
 import { StillMoments } from './still-moments.ts';
 
@@ -59,6 +60,21 @@ export class RunningContainers {
     await enterSettings(await this.listCgroups(name), before, limitSettings(spec.limits, { ...host, disk }));
     const runsWith = { ...start.spec, limits: spec.limits };
     await states.save(name, { ...state, start: { ...start, spec: runsWith } });
+  }
+
+  async describeRun(name: string, signal: AbortSignal): Promise<InstanceRun | undefined> {
+    const { commands, host, states } = this.#deps;
+    const start = (await states.load(name))?.start;
+    if (start === undefined) return undefined;
+    const { devices, limits, rawLxc = [], rootfs } = start.spec;
+    const disk = limitsDisk(limits) ? await findDisk(commands, rootfs, signal) : undefined;
+    return {
+      cgroups: await this.listCgroups(name),
+      limits: limitSettings(limits, { ...host, disk }).filter(
+        ({ file }) => !rawLxc.some((line) => line.includes(file)),
+      ),
+      mounts: new Map(devices.map(({ id }) => [id, start.attachments[id]?.flatMap(listMountPoints) ?? []])),
+    };
   }
 
   async plug(

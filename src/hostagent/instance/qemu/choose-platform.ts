@@ -3,6 +3,7 @@ import type { InstanceSpec } from '../driver.ts';
 import { chooseAddressBits, findTooFewBits, fitHotplugMib } from './cpu/address-bits.ts';
 import { describeCpu, nestingFlags, type Accelerator, type ExpandedCpu } from './cpu/cpu-model.ts';
 import { expandHostCpu, readAddressBits } from './cpu/read-host-cpu.ts';
+import { readIommuBits } from './cpu/read-iommu-bits.ts';
 import { sizeOf } from './machine-shape.ts';
 import type { Platform } from './machine-state.ts';
 import type { MachineTools } from './machine-tools.ts';
@@ -45,7 +46,8 @@ async function choosePlatformForBoot(
   own: ExpandedCpu | undefined,
 ): Promise<Platform> {
   const hostBits = await readAddressBits(accelerator);
-  const addressBits = accelerator === 'kvm' ? Math.min(hostBits, chooseAddressBits(spec)) : undefined;
+  const addressBits =
+    accelerator === 'kvm' ? Math.min(hostBits, chooseAddressBits(spec, await readIommuBits())) : undefined;
   const hotplugMib = fitHotplugMib(sizeOf(spec.limits).memoryMib, addressBits ?? hostBits);
   return { accelerator, cpu: spec.cpuModel === undefined ? own : undefined, hotplugMib, addressBits };
 }

@@ -22,10 +22,12 @@ import type {
   LiveTarget,
   LogOptions,
   MachineMemory,
+  InstanceRun,
 } from '../driver.ts';
 import { parseInstanceHostName } from '../names.ts';
 import { connectIn } from './connect-in.ts';
 import { parseGuestAddresses, parseLeasedAddresses, readLeaseLines } from './guest/machine-addresses.ts';
+import { machineSettings } from './machine-cgroup.ts';
 import { nicsOf, sizeOf } from './machine-shape.ts';
 import type { QemuDriverDeps } from './machine-tools.ts';
 import { Machine } from './machine.ts';
@@ -144,6 +146,18 @@ class QemuDriver implements MachineDriver {
       ? undefined
       : await machine.agent.readUsage(sizeOf(start.spec.limits).memoryMib * mebibyte);
     return { ...usage, ...told, isFromGuest: told !== undefined, interfaces: Object.fromEntries(interfaces) };
+  }
+
+  async describeRun(name: string): Promise<InstanceRun | undefined> {
+    const machine = this.#find(name);
+    const start = (await machine.findRun())?.start;
+    return (
+      start && {
+        cgroups: start.cgroups,
+        limits: machineSettings(start.spec.limits, machine.tools.host),
+        mounts: new Map(),
+      }
+    );
   }
 
   async whileStill(name: string, maxMs: number, work: () => Promise<void>): Promise<boolean> {

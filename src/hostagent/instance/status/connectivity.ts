@@ -15,6 +15,8 @@ export interface NetworkFacts {
   readonly nics: readonly ResolvedNic[];
   /** The spec has NICs, and the instance runs with none. */
   readonly isDetached?: boolean;
+  /** See `Pass.missing`. */
+  readonly missing?: readonly string[] | undefined;
 }
 
 /** Returns the NICs to check. While the spec cannot be resolved, those are the ones that the instance still runs with. */

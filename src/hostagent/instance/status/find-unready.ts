@@ -66,7 +66,10 @@ export async function findUnready(
   if (port !== undefined && !(await driver.isListening(hostName, port)))
     return { reason: 'NotListening', message: `nothing in the instance is listening on port ${port} yet` };
   if (command === undefined || ask({ subject: 'readiness', command }) === 0) return undefined;
-  return { reason: 'NotReady', message: `${command[0] ?? ''} has not exited with 0 yet` };
+  return {
+    reason: 'NotReady',
+    message: `${command[0] ?? ''} has not exited with 0 yet; "muster log --probes" shows its output`,
+  };
 }
 
 function chooseQuestion({ observed }: Pass, hasAddresses: boolean): Question | undefined {

@@ -4,6 +4,7 @@ import type { Instance, InstanceStatus, InstanceStatusAddress } from '../../../a
 import { heldReason } from '../../../api/link/replica.ts';
 import { formatTimestamp } from '../../../api/formats/timestamp.ts';
 import type { ConditionText } from '../../../api/conditions.ts';
+import { listSome } from '../../../base/list-some.ts';
 import type { InstanceObservation } from '../driver.ts';
 import type { InstanceWait } from '../plan.ts';
 import { hasEnded, hasExited, shouldRun } from '../../../api/instance/should-run.ts';
@@ -207,6 +208,9 @@ function describeReady(facts: InstanceFacts, running: ConditionText): ConditionT
 
 /** Returns why a running instance does not answer. */
 export function findUnserving(facts: InstanceFacts): ConditionText | undefined {
+  const { missing = [] } = facts;
+  if (missing.length > 0)
+    return { status: 'False', reason: 'Disconnected', message: `its host lacks ${listSome(missing)}` };
   // Hung firmware is also the cause of a missing address.
   const unreachable = facts.observed?.isFirmwareHung === true ? undefined : findUnreachable(facts);
   return unreachable ?? (facts.unready && { status: 'False', ...facts.unready });
@@ -215,7 +219,7 @@ export function findUnserving(facts: InstanceFacts): ConditionText | undefined {
 // The instance's root can add any number of addresses, and every watcher would receive them all.
 const addressesMax = 32;
 
-/** If there are too many addresses, those on managed networks are preferred. */
+/** The addresses of the instance's own NICs come first, before those of a bridge in the guest, such as Docker's. */
 function nameNetworks({ addresses, nics }: InstanceFacts): InstanceStatusAddress[] {
   const networkOf = new Map(nics.map(({ network, spec }) => [spec.name, network.metadata.name]));
   const named = addresses
@@ -229,17 +233,14 @@ function nameNetworks({ addresses, nics }: InstanceFacts): InstanceStatusAddress
         ...(network === undefined ? {} : { network }),
       };
     })
-    .toSorted(byFamilyThenName);
-  if (named.length <= addressesMax) return named;
-  const known = named.filter(({ network }) => network !== undefined);
-  const others = named.filter(({ network }) => network === undefined);
-  return [...known, ...others].slice(0, addressesMax).toSorted(byFamilyThenName);
+    .toSorted(byOrder);
+  return named.slice(0, addressesMax);
 }
 
-function byFamilyThenName(a: InstanceStatusAddress, b: InstanceStatusAddress): number {
+function byOrder(a: InstanceStatusAddress, b: InstanceStatusAddress): number {
   return orderOf(a) < orderOf(b) ? -1 : 1;
 }
 
-function orderOf({ family, interface: name, address }: InstanceStatusAddress): string {
-  return `${family === 'inet' ? 0 : 1} ${name} ${address}`;
+function orderOf({ family, interface: name, address, network }: InstanceStatusAddress): string {
+  return `${network === undefined ? 1 : 0} ${family === 'inet' ? 0 : 1} ${name} ${address}`;
 }

@@ -48,7 +48,7 @@ export function createReadyProbes(
   async function run(probe: Probe, worker: Worker): Promise<void> {
     using _worker = worker;
     const before = probe.exitCode;
-    probe.exitCode = await runProbe(clock, driver, probe.name, probe.question.command).catch(() => noAnswer);
+    probe.exitCode = await runProbe(clock, driver, probe.name, probe.question).catch(() => noAnswer);
     const isSettled = probe.exitCode === 0 && probe.question.isFinal === true;
     probe.dueMs = isSettled ? Infinity : clock.monotonicMs() + pauseMs;
     if (probe.exitCode !== before) wake(probe.name);

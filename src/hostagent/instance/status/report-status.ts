@@ -33,12 +33,13 @@ import {
   explainLifecycle,
   type InstanceFacts,
 } from './instance-status.ts';
+import { recordReadiness, reportTroubles } from './report-troubles.ts';
 import { describeServing, findRestartForNetwork } from './serving.ts';
 
 export type ReportStatusDeps = CommitReportDeps &
   PlanDeps &
   UnreadyDeps &
-  Uses<'disks' | 'events'> & { readonly devices: Pick<DeviceDrivers, 'nic'> };
+  Uses<'disks' | 'events' | 'health'> & { readonly devices: Pick<DeviceDrivers, 'nic'> };
 
 const blockedRecheckMs = 2_000;
 const hardwareRecheckMs = 3_000;
@@ -107,7 +108,9 @@ export async function reportStatus(
   if (hasLevel || findCondition(status, servingCondition) !== undefined)
     say(draft, status, servingCondition, describeServing(stored, facts, report.running), clock.now());
   say(draft, status, 'Ready', ready, clock.now());
+  reportTroubles(deps, pass, draft);
   pass.stored = await commitReport(deps, stored, draft, signal);
+  recordReadiness(deps, stored, pass.stored);
   recordStop(deps, stored, report.state);
   const livenessMs = recordLivenessFailure(deps, pass) ? 0 : (pass.livenessRecheckMs ?? Infinity);
   return Math.min(
@@ -141,7 +144,7 @@ async function gatherFacts(
   const { observed, plan } = pass;
   const isUp = observed?.state === 'Running';
   const addresses = isUp ? await deps.driver.readAddresses(pass.hostName, signal) : [];
-  const network = { observed, addresses, ...readNics(pass) };
+  const network = { observed, addresses, missing: pass.missing, ...readNics(pass) };
   const hasAddresses = missingAddresses(network).length === 0;
   return {
     wantsRunning: isWantedUp(pass),

@@ -22,7 +22,8 @@ export function describeServing(
   )
     return { status: 'False', reason: 'Stopping', message: prepared.message };
   const lost = findLostNetwork(stored, facts);
-  if (lost !== undefined) return { status: 'False', reason: cutOffReason, message: lost };
+  if (lost !== undefined && facts.missing?.[0] === undefined)
+    return { status: 'False', reason: cutOffReason, message: lost };
   const { reason, message } = findUnserving(facts) ?? {};
   return reason === undefined
     ? { status: 'True', reason: servingCondition, message: '' }

@@ -10,6 +10,7 @@ import type { ReadSpace } from '../../storage/space-reader.ts';
 import type { InstanceDriver, InstanceUsage } from '../driver.ts';
 import { parseInstanceHostName } from '../names.ts';
 import { compareUsage } from './compare-usage.ts';
+import { listDiskPaths, selectSpaces } from './list-disk-paths.ts';
 
 /** The usage of this host and its instances. Rates cover the interval before `atMs`. */
 export interface HostUsage {
@@ -28,6 +29,8 @@ interface NamedUsage extends InstanceUsage {
   readonly type: 'container' | 'virtual-machine';
   /** The disk usage of a container, if its pool measures that. */
   readonly space?: DiskSpace | undefined;
+  /** The same for its volumes, by mount point. */
+  readonly volumes?: Readonly<Record<string, DiskSpace>>;
 }
 
 export type MeasuredInstance = Load & NamedUsage;
@@ -37,8 +40,8 @@ interface Reading {
   readonly monotonicMs: number;
   readonly host: InstanceUsage;
   readonly instances: ReadonlyMap<string, NamedUsage>;
-  /** The root file systems of containers, by UID. For a VM, the host sees only a file, and not the guest's usage. */
-  readonly roots: ReadonlyMap<string, string>;
+  /** The results of `listDiskPaths`, by UID. */
+  readonly disks: ReadonlyMap<string, ReadonlyMap<string, string>>;
 }
 
 const longestLookMs = 10_000;
@@ -80,7 +83,11 @@ export class UsageMeter {
       await this.#clock.sleep(window.shortestMs);
     }
     const after = (this.#last = await this.#look());
-    return compareReadings(before, after, await this.#readSpace([...after.roots.values()]));
+    return compareReadings(
+      before,
+      after,
+      await this.#readSpace([...after.disks.values()].flatMap((paths) => [...paths.values()])),
+    );
   }
 
   async #look(): Promise<Reading> {
@@ -97,21 +104,20 @@ export class UsageMeter {
       monotonicMs: this.#clock.monotonicMs(),
       host: readHostUsage(),
       instances: new Map(running.map(([uid, usage]) => [uid, usage])),
-      roots: new Map(running.flatMap(([uid, , root]) => (root === undefined ? [] : [[uid, root]]))),
+      disks: new Map(running.map(([uid, , disks]) => [uid, disks])),
     };
   }
 
   async #lookAt(
     hostName: string,
     signal: AbortSignal,
-  ): Promise<readonly [uid: string, NamedUsage, root: string | undefined] | undefined> {
+  ): Promise<readonly [uid: string, NamedUsage, disks: ReadonlyMap<string, string>] | undefined> {
     const name = parseInstanceHostName(hostName);
     const usage = await this.#driver.readUsage(hostName);
     if (name === undefined || usage === undefined) return undefined;
     const observed = await this.#driver.observe(hostName, signal);
     const type = observed?.spec?.machine === undefined ? 'container' : 'virtual-machine';
-    const root = type === 'container' ? observed?.runsWith?.rootfs : undefined;
-    return observed && [observed.uid, { ...usage, ...name, type }, root];
+    return observed && [observed.uid, { ...usage, ...name, type }, listDiskPaths(observed.runsWith)];
   }
 }
 
@@ -125,8 +131,8 @@ function compareReadings(before: Reading, after: Reading, spaces: ReadonlyMap<st
     return { ...to, cpuCount, bytesPerSecond };
   };
   const instances = [...after.instances].map(([uid, usage]) => {
-    const space = spaces.get(after.roots.get(uid) ?? '');
-    return [uid, withLoad(before.instances.get(uid) ?? usage, { ...usage, space })] as const;
+    const { '/': space, ...volumes } = selectSpaces(after.disks.get(uid) ?? new Map(), spaces);
+    return [uid, withLoad(before.instances.get(uid) ?? usage, { ...usage, space, volumes })] as const;
   });
   return {
     atMs: after.atMs,

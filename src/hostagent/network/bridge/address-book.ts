@@ -121,7 +121,7 @@ export class AddressBook {
     if (free !== undefined) return free;
     throw new HostError(
       'NoSpace',
-      `choosing an address on network ${name}: all ${countRanges(ranges)} are in use on this member; use a larger subnet`,
+      `choosing an address on network ${name}: all ${countRanges(ranges)} are in use on this member; ${ipv4.dhcpRanges.length > 0 ? 'widen ipv4.dhcp.ranges' : 'use a larger subnet'}`,
     );
   }
 

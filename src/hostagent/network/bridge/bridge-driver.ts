@@ -5,6 +5,8 @@ import { isThere } from '../../../base/is-there.ts';
 import { linkLocalAddress } from '../../../base/net/eui64.ts';
 import { readOnce } from '../../../base/read-once.ts';
 import { Turns } from '../../../base/turns.ts';
+import { keptStateOf } from '../../drift/kept-state.ts';
+import { keptTablesOf } from '../../drift/kept-tables.ts';
 import type { CommandRunner } from '../../exec/command.ts';
 import { listDirectory } from '../../exec/list-directory.ts';
 import type {
@@ -17,16 +19,18 @@ import type {
   Piece,
 } from '../driver.ts';
 import { enableForwarding, ignoreAdvertisements, parseForwarding } from '../forwarding.ts';
+import { keepForNetwork } from '../keep-for-network.ts';
 import { networkInterfaceName } from '../names.ts';
 import { createPortGuard, type PortGuard } from '../port-guard.ts';
 import { buildBarredPort, buildOpenPort, buildPortRules, type PortAddresses } from '../port-rules.ts';
-import { loadRules } from '../nft-table.ts';
+import { loadRules, dropTable } from '../nft-table.ts';
 import { removeLastNics } from '../remove-last-nics.ts';
 import { AddressBook, type Seat } from './address-book.ts';
 import { parseFirewallDigest } from './bridge-output.ts';
 import { hostsDirectory } from './dnsmasq-config.ts';
 import { createDnsmasqProcess, type DnsmasqProcess } from './dnsmasq-process.ts';
-import { putFarRoutes } from './far-routes.ts';
+import { expectBridge } from './expect-bridge.ts';
+import { putFarRoutes, farRoutesFile } from './far-routes.ts';
 import { firewallTable } from './firewall.ts';
 import { describeLink, findLink, listLinks, putLink } from './link.ts';
 import { BridgePolicies } from './policy/bridge-policies.ts';
@@ -83,6 +87,7 @@ export function createBridgeDriver(deps: BridgeDriverDeps): NetworkDriver {
     type: 'bridge',
     render: (spec) => renderBridge(spec, toolsOf(spec).directory),
     observe: (network, signal) => observe(toolsOf(network), network, signal),
+    keep: (spec, observed) => keepBridge(toolsOf(spec), spec, observed),
     async apply(network, step, signal) {
       // Release 0.2 accepted router advertisements on IPv4-only bridges, and an up-to-date bridge is not configured again.
       if (step.action === 'guardPorts' && !secured.has(network.uid)) {
@@ -168,12 +173,29 @@ async function observe(
   };
 }
 
+function keepBridge(
+  { commands, directory }: BridgeTools,
+  spec: NetworkSpec,
+  { pieces }: NetworkObservation,
+): void {
+  const rules = renderBridge(spec, directory).filter(
+    ({ id }) => id === pieceIds.firewall || id === pieceIds.trunk,
+  );
+  const loaded = rules.filter(({ id, digest }) => pieces.get(id) === digest);
+  for (const { text } of loaded) keptTablesOf(commands).keep(text);
+  // A repair must not turn on forwarding without the rules that guard it.
+  if (loaded.length === rules.length)
+    keepForNetwork(commands, directory, spec, expectBridge(spec), JSON.stringify(spec));
+}
+
 async function apply(
   tools: BridgeTools,
   network: NetworkRef,
   step: NetworkStep,
   signal: AbortSignal,
 ): Promise<void> {
+  if (step.action === 'putPiece' || step.action === 'removePiece')
+    await keptStateOf(tools.commands).suspend(tools.directory);
   switch (step.action) {
     case 'putPiece':
       await putPiece(tools, step.network, step.piece, signal);
@@ -204,6 +226,8 @@ async function putPiece(
   if (piece.id.startsWith(tunnelPiece)) return putTunnel(commands, network, piece, signal);
   switch (piece.id) {
     case pieceIds.link:
+      // It would not listen on a new interface, and a later observation could not tell.
+      if (findLink(await listLinks(commands, signal), network) === undefined) await dnsmasq.stop(signal);
       await putLink(commands, network, signal);
       return;
     case pieceIds.firewall:
@@ -233,13 +257,13 @@ async function removePiece(
   if (id.startsWith(tunnelPiece)) return removeTunnel(commands, id, signal);
   switch (id) {
     case pieceIds.trunk:
-      await loadRules(commands, `delete table bridge ${trunkTable(network.interface)}\n`, signal);
+      await loadRules(commands, dropTable(`bridge ${trunkTable(network.interface)}`), signal);
       return;
     case pieceIds.link:
       await commands.run({ program: 'ip', args: ['link', 'delete', 'dev', network.interface] }, signal);
       return;
     case pieceIds.firewall:
-      await loadRules(commands, `delete table inet ${firewallTable(network.interface)}\n`, signal);
+      await loadRules(commands, dropTable(`inet ${firewallTable(network.interface)}`), signal);
       return;
     case pieceIds.service:
       await dnsmasq.stop(signal);
@@ -356,6 +380,13 @@ async function deleteNetwork(tools: BridgeTools, network: NetworkRef, signal: Ab
   for (const id of hostIds) await tools.routing.remove(id, signal);
   await removeLastNics(hostIds, (id) => tools.ports.remove(network, id, signal), tools.clock, signal);
   await tools.policies.remove(network, signal);
+  for (const key of [tools.directory, farRoutesFile(tools.directory)])
+    await keptStateOf(tools.commands).release(key);
+  // A table that is missing just now must not come back.
+  keptTablesOf(tools.commands).keep(
+    dropTable(`inet ${firewallTable(network.interface)}`) +
+      dropTable(`bridge ${trunkTable(network.interface)}`),
+  );
   tools.closeBook();
   // The files are removed before the network's last piece, because leftover files would never be found once no piece remains.
   await tools.dnsmasq.stop(signal);

@@ -1,10 +1,13 @@
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { linkLocalAddress } from '../../../base/net/eui64.ts';
+import { expectRoute } from '../../drift/expectation.ts';
+import { keptStateOf } from '../../drift/kept-state.ts';
 import type { CommandRunner } from '../../exec/command.ts';
 import { readText } from '../../exec/read-text.ts';
 import { writeFileAtomic } from '../../exec/write-file-atomic.ts';
 import type { FarRoute, NetworkRef } from '../driver.ts';
+import { keepForNetwork } from '../keep-for-network.ts';
 import { routeProtocols } from '../route-protocols.ts';
 
 // These routes have a lower priority than the route that an instance gets when it arrives on this member.
@@ -18,21 +21,30 @@ export async function putFarRoutes(
   signal: AbortSignal,
 ): Promise<void> {
   const own = `dev ${network.interface} proto ${routeProtocols.far}`;
-  const wanted = routes
-    .map(({ subnet, hwaddr, ipv4Address }) => {
-      const gateway = subnet.includes(':') ? linkLocalAddress(hwaddr) : ipv4Address;
-      return gateway === undefined ? '' : `route replace ${subnet} via ${gateway} ${own} metric ${metric}\n`;
-    })
+  const expected = routes.flatMap(({ subnet, hwaddr, ipv4Address }) => {
+    const gateway = subnet.includes(':') ? linkLocalAddress(hwaddr) : ipv4Address;
+    return gateway === undefined
+      ? []
+      : { subnet, gateway, link: network.interface, protocol: routeProtocols.far, flags: `metric ${metric}` };
+  });
+  const wanted = expected
+    .map(({ subnet, gateway, flags }) => `route replace ${subnet} via ${gateway} ${own} ${flags}\n`)
     .join('');
-  const path = join(directory, 'far-routes');
+  const path = farRoutesFile(directory);
   const set = (text: string) =>
     commands.run({ program: 'ip', args: ['-force', '-batch', '-'], input: { kind: 'text', text } }, signal);
   if ((await readText(path)) === wanted) {
     // Unchanged routes are set again, because the kernel drops them together with the link's addresses.
     if (wanted !== '') await set(wanted);
-    return;
+  } else {
+    await keptStateOf(commands).release(path);
+    await writeFileAtomic(path, 'changing\n');
+    await set(['0.0.0.0/0', '::/0'].map((all) => `route flush root ${all} ${own}\n`).join('') + wanted);
+    await (wanted === '' ? rm(path) : writeFileAtomic(path, wanted));
   }
-  await writeFileAtomic(path, 'changing\n');
-  await set(['0.0.0.0/0', '::/0'].map((all) => `route flush root ${all} ${own}\n`).join('') + wanted);
-  await (wanted === '' ? rm(path) : writeFileAtomic(path, wanted));
+  if (wanted !== '') keepForNetwork(commands, path, network, [expected.map(expectRoute)]);
+}
+
+export function farRoutesFile(directory: string): string {
+  return join(directory, 'far-routes');
 }

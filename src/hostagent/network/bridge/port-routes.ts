@@ -2,12 +2,15 @@ import { mkdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { linkLocalAddress } from '../../../base/net/eui64.ts';
 import { oneAtATime } from '../../../base/turns.ts';
+import { expectRoute } from '../../drift/expectation.ts';
+import { keptStateOf } from '../../drift/kept-state.ts';
 import type { CommandRunner } from '../../exec/command.ts';
 import { HostError } from '../../exec/host-error.ts';
 import { listDirectory } from '../../exec/list-directory.ts';
 import { readText } from '../../exec/read-text.ts';
 import { writeFileAtomic } from '../../exec/write-file-atomic.ts';
 import type { NetworkSpec } from '../driver.ts';
+import { keepForNetwork } from '../keep-for-network.ts';
 import { routeProtocols } from '../route-protocols.ts';
 import { overlaps } from '../../../base/net/subnets.ts';
 import type { Seat } from './address-book.ts';
@@ -81,12 +84,17 @@ export class PortRoutes {
       else gateways.set(subnet, gateway);
     }
     const routes = [...gateways.keys()];
+    await keptStateOf(this.#commands).suspend(id + suffix);
     await this.#hold(id, routes, signal);
     for (const [subnet, gateway] of gateways)
       await this.#ip(
         ['route', 'replace', subnet, ...gateway, 'dev', network.interface, 'proto', protocol],
         signal,
       );
+    const expected = [...gateways].map(([subnet, [, gateway]]) =>
+      expectRoute({ subnet, gateway, protocol, link: network.interface }),
+    );
+    if (routes.length > 0) keepForNetwork(this.#commands, id + suffix, network, [expected]);
     return { routes, refusal };
   }
 
@@ -94,6 +102,7 @@ export class PortRoutes {
   async #hold(id: string, subnets: readonly string[], signal: AbortSignal): Promise<void> {
     const held = await this.#read(id + suffix);
     if (held.join() === subnets.join()) return;
+    await keptStateOf(this.#commands).release(id + suffix);
     for (const stale of held.filter((subnet) => !subnets.includes(subnet))) {
       const family = stale.includes(':') ? '-6' : '-4';
       await this.#ip([family, 'route', 'flush', 'table', 'all', 'exact', stale, 'proto', protocol], signal);

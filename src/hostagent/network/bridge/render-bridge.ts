@@ -25,16 +25,19 @@ export function renderBridge(spec: NetworkSpec, directory: string): readonly Pie
     const digest = digestOf(build(spec, ''));
     return { id, text: build(spec, digest), digest };
   };
-  const forwarding = { text: isForwarded, digest: isForwarded };
+  const needs = [pieceIds.firewall, pieceIds.trunk];
+  const forwarding = { text: isForwarded, digest: isForwarded, needs };
   const service = buildDnsmasqConfig(spec, directory);
   return [
     ...(spec.isJoined === true ? [sign(pieceIds.trunk, buildTrunkRules)] : []),
-    { id: pieceIds.link, text: link, digest: digestOf(link) },
+    { id: pieceIds.link, text: link, digest: digestOf(link), needs: [pieceIds.trunk] },
     sign(pieceIds.firewall, buildFirewall),
-    ...renderTunnels(spec),
+    ...renderTunnels(spec).map((tunnel) => ({ ...tunnel, needs })),
     ...(spec.ipv4 === undefined ? [] : [{ id: pieceIds.forwardIpv4, ...forwarding }]),
     ...(spec.ipv6 === undefined ? [] : [{ id: pieceIds.forwardIpv6, ...forwarding }]),
-    ...(service === undefined ? [] : [{ id: pieceIds.service, text: service, digest: digestOf(service) }]),
+    ...(service === undefined
+      ? []
+      : [{ id: pieceIds.service, text: service, digest: digestOf(service), needs }]),
   ];
 }
 

@@ -9,7 +9,8 @@ import { tunnelMark } from '../names.ts';
 export const tunnelPiece = 'tunnel/';
 
 const groFlushNs = 100_000;
-const anybody = '00:00:00:00:00:00';
+/** The forwarding entries for this address name the peers that get broadcasts. */
+export const floodHwaddr = '00:00:00:00:00:00';
 
 /** The common prefix of a network's tunnel names, so that one rule can match them all. */
 export function tunnelPrefix(network: Pick<NetworkRef, 'interface'>): string {
@@ -31,7 +32,7 @@ export function renderTunnels(network: NetworkSpec): readonly Piece[] {
       // The tunnel only carries frames, and needs no address of its own.
       `link set dev ${name} addrgenmode none master ${network.interface}`,
       '',
-      ...floods.map((remote) => `fdb append ${anybody} dev ${name} dst ${remote}`),
+      ...floods.map((remote) => `fdb append ${floodHwaddr} dev ${name} dst ${remote}`),
     ].join('\n');
     return { id: tunnelPiece + name, text, digest: sha256Hex(text).slice(0, 16) };
   };

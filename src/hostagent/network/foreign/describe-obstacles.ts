@@ -1,8 +1,10 @@
+import { clusterSettings } from '../../../api/defaults.ts';
 import type { NetworkSpec, SubnetSpec } from '../driver.ts';
-import { findDropping, type Packet, type Table } from './ruleset.ts';
+import { wireGuardPrefix } from '../names.ts';
+import { findDropping, type Packet, type Table, elsewhere } from './ruleset.ts';
 
 type Family = Table['families'][number];
-type Subject = Pick<NetworkSpec, 'interface'> & {
+type Subject = Pick<NetworkSpec, 'interface' | 'tunnel'> & {
   readonly [family in Family]?: Pick<SubnetSpec, 'hasDhcp' | 'isUnrouted'>;
 };
 
@@ -21,7 +23,35 @@ export function describeObstacles(tables: readonly Table[], network: Subject): s
     const { owner, remedy } = advise(table, hooks, network.interface);
     return [`${owner} drops ${needs} of its instances; ${remedy}`];
   });
+  said.push(...tables.flatMap((table) => describeClosedPorts(table, network)));
   return said.length === 0 ? undefined : [...new Set(said)].join('. ');
+}
+
+function describeClosedPorts(table: Table, { interface: bridge, tunnel }: Subject): readonly string[] {
+  if (tunnel === undefined) return [];
+  const {
+    outerRemotes,
+    port,
+    protocol,
+    remotes,
+    wireGuardPort = clusterSettings(undefined).wireGuardPort,
+  } = tunnel;
+  const ports = [
+    ...(outerRemotes === undefined ? [] : [{ peers: outerRemotes, port: wireGuardPort, from: elsewhere }]),
+    ...(protocol === 'vxlan'
+      ? [{ peers: remotes, port, from: outerRemotes === undefined ? elsewhere : wireGuardPrefix }]
+      : []),
+  ];
+  const closed = ports
+    .filter(({ peers }) =>
+      peers.some((peer) => table.families.includes(peer.includes(':') ? 'ipv6' : 'ipv4')),
+    )
+    .filter((one) => findDropping(table, { ...one, hook: 'input', isFromMember: true }) !== undefined);
+  if (closed.length === 0) return [];
+  const { owner } = advise(table, new Map([['input', '']]), bridge);
+  return [
+    `${owner} drops its tunnels; allow UDP port ${closed.map((one) => one.port).join(' and ')} from the other members`,
+  ];
 }
 
 function listNeeds(network: Subject, family: Family): readonly (readonly [string, Packet])[] {

@@ -36,6 +36,7 @@ function evaluate(words: readonly string[], packet: Packet): Verdict | undefined
     const [option = '', value = ''] = words.slice(at, at + 2);
     if (option === '-j' || option === '-g')
       return ifSure(isSure, verdicts.get(value) ?? { chain: value, isGoto: option === '-g' });
+    if (option === '-s' && packet.isFromMember === true && words.includes('ACCEPT')) continue;
     const isMatch = matches(option, value, packet);
     if (isMatch === isNegated) return undefined;
     isSure &&= isMatch !== undefined;

@@ -53,8 +53,10 @@ export function parseNftTable({ family, name }: TableName, text: string): Table 
 
 function evaluate(statements: readonly Json[], packet: Packet): Verdict | undefined {
   let isSure = true;
+  const mayAccept = packet.isFromMember === true && statements.some((one) => 'accept' in one);
   for (const statement of statements) {
     const { match, vmap } = statement;
+    if (mayAccept && namesSender(match)) continue;
     if (isJsonObject(vmap)) {
       const value = valueOf(vmap['key'], packet);
       const entry = itemsOf(vmap['data'])
@@ -69,6 +71,11 @@ function evaluate(statements: readonly Json[], packet: Packet): Verdict | undefi
     if (verdict !== undefined) return ifSure(isSure, verdict);
   }
   return undefined;
+}
+
+function namesSender(match: unknown): boolean {
+  const payload = isJsonObject(match) && isJsonObject(match['left']) ? match['left']['payload'] : undefined;
+  return isJsonObject(payload) && payload['field'] === 'saddr';
 }
 
 function isOpaque({ limit, xt }: Json): boolean {

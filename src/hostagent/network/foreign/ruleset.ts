@@ -4,6 +4,8 @@ export interface Packet {
   readonly from: string;
   /** The UDP port. */
   readonly port?: number;
+  /** It comes from another member, whose address a rule may well accept. */
+  readonly isFromMember?: true;
 }
 
 export type Verdict = 'accept' | 'drop' | 'return' | { readonly chain: string; readonly isGoto: boolean };

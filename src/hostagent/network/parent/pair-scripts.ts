@@ -4,7 +4,7 @@ import { begin, inheritMtu, requireParent, silence, stack, type Lines, type Wiri
 import { linkLocalAddress } from '../../../base/net/eui64.ts';
 
 const protocol = routeProtocols.routedNic;
-const gateways = { ipv4: '169.254.0.1', ipv6: 'fe80::1' } as const;
+export const routedGateways = { ipv4: '169.254.0.1', ipv6: 'fe80::1' } as const;
 const answerSeconds = 0.3;
 const flushRoutes = `ip route flush dev "$id" proto ${protocol}; ip -6 route flush dev "$id" proto ${protocol}`;
 const raiseHostEnd: Lines = [
@@ -43,17 +43,23 @@ export function relayOf(id: string): { readonly link: string; readonly table: st
   return { link, table: `muster.${link}` };
 }
 
+export function buildRelayTable(id: string): string {
+  const { link, table } = relayOf(id);
+  const pass = (chain: string, from: string, to: string): string =>
+    `chain ${chain} { type filter hook ingress device "${from}" priority 1000; policy drop; fwd to "${to}"; };`;
+  return `table netdev ${table} { ${pass('sent', id, link)} ${pass('received', link, id)} }`;
+}
+
 /** The macvlan stays on the host, where the instance cannot change it, and receives only frames that pass the port's rules. */
 export function wireToMacvlan(wiring: Wiring): Lines {
   const { id, hwaddr } = wiring.host;
   const { link, table } = relayOf(id);
   const lower = stack(wiring);
-  const pass = (chain: string, from: string, to: string): string =>
-    `chain ${chain} { type filter hook ingress device "${from}" priority 1000; policy drop; fwd to "${to}"; };`;
   return [
     ...begin(wiring, [
-      `nft 'table netdev ${table}; delete table netdev ${table}'`,
+      // The interface goes first, because its table is restored for as long as it exists.
       `ip link delete dev ${link} 2>/dev/null || true`,
+      `nft 'table netdev ${table}; delete table netdev ${table}'`,
       ...lower.undo,
     ]),
     ...requireParent,
@@ -64,7 +70,7 @@ export function wireToMacvlan(wiring: Wiring): Lines {
     ...silence(link),
     ...(wiring.nic.mtu === undefined ? ['ip link set dev "$id" mtu "$mtu"'] : []),
     ...silence('$id'),
-    `nft 'table netdev ${table} { ${pass('sent', id, link)} ${pass('received', link, id)} }'`,
+    `nft '${buildRelayTable(id)}'`,
     `ip link set dev ${link} allmulticast on up || refuse "another interface on $parent has the address ${hwaddr}"`,
     'ip link set dev "$id" up',
   ];
@@ -133,7 +139,8 @@ function probe(addresses: Lines): Lines {
 
 function route(address: string, routes: Lines): Lines {
   const family = familyOf(address);
-  const [gateway, bits, flag] = family === '-6' ? [gateways.ipv6, 128, ' nodad'] : [gateways.ipv4, 32, ''];
+  const [gateway, bits, flag] =
+    family === '-6' ? [routedGateways.ipv6, 128, ' nodad'] : [routedGateways.ipv4, 32, ''];
   const way = `dev "$id" proto ${protocol}`;
   return [
     `ip addr replace ${gateway}/${family === '-6' ? 64 : 32} dev "$id" scope link${flag}`,

@@ -2,6 +2,8 @@ import { mkdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { parentTypes, type ParentType } from '../../../api/network/parent-network.ts';
 import type { Clock } from '../../../base/clock.ts';
+import { expectLink } from '../../drift/expectation.ts';
+import { keptStateOf } from '../../drift/kept-state.ts';
 import type { CommandRunner } from '../../exec/command.ts';
 import { HostError } from '../../exec/host-error.ts';
 import { readText } from '../../exec/read-text.ts';
@@ -16,6 +18,7 @@ import {
   type Piece,
 } from '../driver.ts';
 import { enableForwarding, parseForwarding } from '../forwarding.ts';
+import { keepForNetwork } from '../keep-for-network.ts';
 import { listLinks } from '../list-links.ts';
 import { removeLastNics } from '../remove-last-nics.ts';
 import { ParentNics } from './parent-nics.ts';
@@ -96,6 +99,11 @@ function createParentDriver(type: ParentType, deps: ParentDriverDeps): NetworkDr
     type,
     observe,
     render: (spec) => render(type, spec),
+    keep(spec) {
+      // A physical parent leaves the host for its container.
+      const parents = spec.parent === undefined || type === 'physical' ? [] : [expectLink(spec.parent)];
+      keepForNetwork(commands, directoryOf(spec), spec, [parents]);
+    },
 
     async apply(network, step, signal) {
       switch (step.action) {
@@ -120,6 +128,7 @@ function createParentDriver(type: ParentType, deps: ParentDriverDeps): NetworkDr
             clock,
             signal,
           );
+          await keptStateOf(commands).release(directoryOf(network));
           await rm(directoryOf(network), { recursive: true, force: true });
       }
     },

@@ -2,6 +2,8 @@ import { mkdir, readlink, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { ParentType } from '../../../api/network/parent-network.ts';
 import { quoteForShell } from '../../../base/quote-for-shell.ts';
+import { keptStateOf } from '../../drift/kept-state.ts';
+import { keptTablesOf } from '../../drift/kept-tables.ts';
 import type { CommandRunner } from '../../exec/command.ts';
 import { isHostError } from '../../exec/host-error.ts';
 import { listDirectory } from '../../exec/list-directory.ts';
@@ -9,6 +11,7 @@ import { readText } from '../../exec/read-text.ts';
 import { linkLocalAddress } from '../../../base/net/eui64.ts';
 import type { NetworkHost, NetworkRef, NetworkSpec, RenderedText } from '../driver.ts';
 import { isAnothers, markOf } from '../network-mark.ts';
+import { dropTable } from '../nft-table.ts';
 import { createPortGuard, type PortGuard } from '../port-guard.ts';
 import { buildBarredPort, buildOpenPort, buildPortRules } from '../port-rules.ts';
 import {
@@ -21,7 +24,14 @@ import {
 } from '../port-script.ts';
 import { listLinks } from '../list-links.ts';
 import { wirePhysical, wireStacked } from './direct-scripts.ts';
-import { relayOf, wireRouted, wireToBridge, wireToMacvlan, wirePointToPoint } from './pair-scripts.ts';
+import {
+  relayOf,
+  wireRouted,
+  wireToBridge,
+  wireToMacvlan,
+  wirePointToPoint,
+  buildRelayTable,
+} from './pair-scripts.ts';
 import { ifEnded, type Lines, type Wiring } from './script-parts.ts';
 
 interface Deps {
@@ -62,13 +72,15 @@ export class ParentNics {
     await mkdir(this.#directoryOf(network), { recursive: true, mode: 0o700 });
     await writeFile(join(this.#directoryOf(network), id), '');
     await this.#guard.put(network, id, buildRules(this.#type, host), signal);
+    if (this.#type === 'macvlan' && !nic.isDirect)
+      keptTablesOf(this.#deps.commands).keep(`${dropRelayTable(id)}${buildRelayTable(id)}\n`);
     const wiring = { host, nic, parent: network.parent ?? '', undoPath: portUndoOf(portsDirectory, id) };
     const refusal =
       nic.refusal === undefined ? undefined : [`echo ${quoteForShell(nic.refusal)} >&2`, 'exit 1'];
     await putPortScript(portsDirectory, id, [markOf(network), ...(refusal ?? wire(this.#type, wiring))]);
   }
 
-  /** Reclaims what exited instances still hold, and restores what the host has lost for running ones. */
+  /** Reclaims what exited instances still hold, and restores what the host has lost for strays. Other NICs are kept by `expectNic`. */
   async repair(network: NetworkRef, ids: readonly string[], signal: AbortSignal): Promise<void> {
     const { commands, portsDirectory } = this.#deps;
     await this.#guard.enforce(ids, signal);
@@ -84,7 +96,7 @@ export class ParentNics {
     for (const { id, undo } of plugged) {
       const { link, table } = relayOf(id);
       if (!(await isInUse(undo, links.has(id)))) await this.#undo(id, signal);
-      else if (links.get(id)?.flags.includes('UP') !== true) continue;
+      else if (links.get(id)?.flags.includes('UP') !== true || keptStateOf(commands).watches(id)) continue;
       else if (this.#type === 'routed') proxies.push(...listProxies(undo));
       else if (this.#type === 'macvlan' && !(links.has(link) && tables.includes(table)))
         await commands.run(portScriptCommand(portsDirectory, id), signal).catch(ignoreFailure);
@@ -110,6 +122,7 @@ export class ParentNics {
     const hasHostEnd = (await listLinks(commands, signal)).has(id);
     if (await isInUse(undo, hasHostEnd)) return false;
     if (!(await this.#undo(id, signal)) || !(await this.#guard.remove(network, id, signal))) return false;
+    keptTablesOf(commands).keep(dropRelayTable(id));
     await removePortScript(portsDirectory, id);
     await rm(`${portUndoOf(portsDirectory, id)}~`, { force: true });
     return true;
@@ -130,6 +143,10 @@ export class ParentNics {
   #directoryOf({ name }: NetworkRef): string {
     return join(this.#deps.directory, name, 'cards');
   }
+}
+
+function dropRelayTable(id: string): string {
+  return dropTable(`netdev ${relayOf(id).table}`);
 }
 
 function wire(type: ParentType, wiring: Wiring): Lines {

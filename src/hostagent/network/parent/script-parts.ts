@@ -61,7 +61,7 @@ export const requireParent: Lines = [
 ];
 
 /** Returns the name of the VLAN interface that all NICs of one VLAN share. The kernel allows only one per parent and VLAN. */
-function vlanNameOf(parent: string, vlan: number): string {
+export function vlanNameOf(parent: string, vlan: number): string {
   return `ml${sha256Hex(`${parent}\n${vlan}`).slice(0, 12)}`;
 }
 

@@ -63,3 +63,20 @@ export function renderWireGuard(
     config: [`ListenPort = ${port}`, ...peers, ''].join('\n'),
   };
 }
+
+/** Compares two configurations for `wg`. Endpoints are left out, because WireGuard follows a peer to its new address. */
+export function isSameConfig(one: string, other: string): boolean {
+  const normalize = (config: string): string =>
+    config
+      .split('[Peer]')
+      .map((section) =>
+        section
+          .split('\n')
+          .filter((line) => line !== '' && !line.startsWith('Endpoint'))
+          .toSorted()
+          .join(),
+      )
+      .toSorted()
+      .join('\n');
+  return normalize(one) === normalize(other);
+}

@@ -2,7 +2,11 @@ import { createPrivateKey, generateKeyPairSync } from 'node:crypto';
 import { mkdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { isThere } from '../../../base/is-there.ts';
+import { canonicalSubnet } from '../../../base/net/subnets.ts';
 import { sha256Hex } from '../../../base/sha256-hex.ts';
+import { expectAddress, expectLink, expectMtu, expectRoute, expectUp } from '../../drift/expectation.ts';
+import { keptStateOf } from '../../drift/kept-state.ts';
+import { keptTablesOf } from '../../drift/kept-tables.ts';
 import type { CommandRunner } from '../../exec/command.ts';
 import { findProgram } from '../../exec/find-program.ts';
 import { HostError, isHostError } from '../../exec/host-error.ts';
@@ -11,7 +15,12 @@ import { writeFileAtomic } from '../../exec/write-file-atomic.ts';
 import { listLinks, type Link } from '../list-links.ts';
 import { tunnelMark, wireGuardPrefix } from '../names.ts';
 import { dropTable, loadRules } from '../nft-table.ts';
-import { wireGuardRules, wireGuardTable, type WireGuardSpec } from './render-wireguard.ts';
+import { wireGuardRules, wireGuardTable, type WireGuardSpec, isSameConfig } from './render-wireguard.ts';
+
+const owner = { kind: 'Member', name: 'wireguard' } as const;
+// Unlike `setconf`, `syncconf` keeps the sessions of the peers that have not changed. It reads a pipe, because Ubuntu's AppArmor
+// profile lets wg open no file outside /etc/wireguard.
+const syncScript = 'cat | wg syncconf "$0" /dev/stdin';
 
 /** This member's WireGuard interface and its key. The interface outlives musterd. */
 export class WireGuardDevice {
@@ -38,20 +47,57 @@ export class WireGuardDevice {
     return (await this.#readKey()).publicKey;
   }
 
-  /** The rules are loaded on each call, because another firewall may have flushed them. */
+  /** Sets up the interface, or repairs it. No event announces a change of its peers, so call this regularly. */
   async ensure(spec: WireGuardSpec, signal: AbortSignal): Promise<void> {
-    const config = `[Interface]\nPrivateKey = ${(await this.#readKey()).privateKey}\n${spec.config}`;
+    const name = this.#name;
+    const kept = keptStateOf(this.#commands);
+    const { privateKey } = await this.#readKey();
+    const config = `[Interface]\nPrivateKey = ${privateKey}\n${spec.config}`;
     const alias = `muster-wireguard:${sha256Hex(`${spec.address} ${config}`).slice(0, 16)}`;
-    await loadRules(this.#commands, wireGuardRules, signal);
+    if (!keptTablesOf(this.#commands).list().includes(wireGuardTable))
+      await loadRules(this.#commands, wireGuardRules, signal);
     const link = await this.#findLink(signal);
+    const isSetUp = link?.ifalias === alias;
+    const hasConfig =
+      isSetUp && isSameConfig((await this.#attempt('wg', ['showconf', name], signal)) ?? '', config);
+    const isWhole =
+      link?.flags.includes('UP') === true &&
+      link.addr_info?.some(({ local }) => local === spec.address) === true;
+    if (!hasConfig || !isWhole || link.mtu !== spec.mtu) {
+      await kept.suspend(name);
+      await this.#setUp({ ...spec, config }, alias, link, signal);
+      if (isSetUp && !hasConfig) kept.listener?.onRepaired(owner, [`the peers of ${name}`]);
+    }
+    const address = `${spec.address}/20`;
+    const route = {
+      subnet: canonicalSubnet(address),
+      link: name,
+      protocol: 'kernel',
+      flags: `scope link src ${spec.address}`,
+    };
+    const group = [
+      expectLink(name),
+      expectUp(name),
+      expectMtu(name, spec.mtu),
+      expectAddress(name, address, 'scope link'),
+      expectRoute(route),
+    ];
+    kept.keep(name, { owner, groups: [group], version: `${address} ${spec.mtu}` });
+  }
+
+  async #setUp(
+    spec: WireGuardSpec,
+    alias: string,
+    link: Link | undefined,
+    signal: AbortSignal,
+  ): Promise<void> {
+    const name = this.#name;
     const held = link?.addr_info?.map(({ local }) => local) ?? [];
-    const isWhole = link?.flags.includes('UP') === true && held.includes(spec.address);
-    if (isWhole && link.ifalias === alias && link.mtu === spec.mtu) return;
     if (link === undefined) await this.#create(signal);
-    const [name, file] = [this.#name, join(this.#directory, 'wg.conf')];
-    await writeFileAtomic(file, config, 0o600);
-    // Unlike `setconf`, `syncconf` keeps the sessions of the peers that have not changed.
-    await this.#commands.run({ program: 'wg', args: ['syncconf', name, file] }, signal);
+    await this.#commands.run(
+      { program: 'sh', args: ['-c', syncScript, name], input: { kind: 'text', text: spec.config } },
+      signal,
+    );
     const lines = [
       ...(held.includes(spec.address)
         ? []
@@ -80,6 +126,7 @@ export class WireGuardDevice {
   /** Deletes the interface and its key. wireguard-go exits when its interface is deleted. */
   async remove(signal: AbortSignal): Promise<void> {
     if (!(await isThere(this.#directory))) return;
+    await keptStateOf(this.#commands).release(this.#name);
     if ((await this.#findLink(signal)) !== undefined)
       await this.#commands.run({ program: 'ip', args: ['link', 'delete', 'dev', this.#name] }, signal);
     await loadRules(this.#commands, dropTable(wireGuardTable), signal);

@@ -11,12 +11,14 @@ import {
   nowhere,
 } from '../../../support/controllers/maintenance-world.ts';
 
-/** A capital is a voter, and a dash behind the name says that it is offline. */
+/** A capital is a voter, and a dash behind the name says that it is offline. With `!`, its disk is full. */
 function buildMembers(text: string) {
   return text.split(' ').map((word) => {
     const member = buildMember(word.charAt(0).toLowerCase());
     member.status.databaseRole = /^[A-Z]/.test(word) ? 'voter' : 'spare';
     member.status.conditions = [buildCondition('Online', { status: word.endsWith('-') ? 'False' : 'True' })];
+    if (word.endsWith('!'))
+      member.status.conditions.push(buildCondition('DiskPressure', { reason: 'DiskFull' }));
     return member;
   });
 }
@@ -50,6 +52,7 @@ describe('reconcilers/healing/foresee-failure', () => {
   for (const [members, isLost] of [
     ['A B C', false],
     ['A B C-', true],
+    ['A B C!', true],
     ['A b', true],
     ['a B', false],
     ['A B C D E-', false],

@@ -29,13 +29,16 @@ function countFixedGib(memoryMib: number): number {
  * Returns the number of address bits for a first boot. It is kept low, because Debian 12's OVMF maps the whole address
  * space, and hangs if those page tables do not fit into the guest's memory.
  */
-export function chooseAddressBits({ devices, limits }: Pick<InstanceSpec, 'devices' | 'limits'>): number {
+export function chooseAddressBits(
+  { devices, limits }: Pick<InstanceSpec, 'devices' | 'limits'>,
+  iommuBits = Infinity,
+): number {
   const { memoryMib } = sizeOf(limits);
   const gib = countFixedGib(memoryMib) + hotplugLimits.memoryBytes / 2 ** 30;
   const needed = 30 + Math.ceil(Math.log2(gib < amdHoleGib ? gib : gib + 1_024));
   // A GPU can have very large BARs. The page tables for N bits take 2^(N - 18) bytes, and may have 1/16 of the memory.
   const forDevices = devices.some(({ type }) => type === 'pci') ? Math.floor(Math.log2(memoryMib)) + 34 : 0;
-  return Math.max(commonBits, needed, forDevices);
+  return Math.max(commonBits, needed, Math.min(forDevices, iommuBits));
 }
 
 /** Returns how much hot-pluggable memory fits into the guest's physical addresses. */

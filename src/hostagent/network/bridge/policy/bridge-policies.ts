@@ -4,13 +4,15 @@ import { parseJson } from '../../../../base/json-object.ts';
 import { linkLocalAddress } from '../../../../base/net/eui64.ts';
 import { readOnce } from '../../../../base/read-once.ts';
 import { Turns } from '../../../../base/turns.ts';
+import { keptStateOf } from '../../../drift/kept-state.ts';
+import { keptTablesOf } from '../../../drift/kept-tables.ts';
 import type { CommandRunner } from '../../../exec/command.ts';
 import { readText } from '../../../exec/read-text.ts';
 import { writeFileAtomic } from '../../../exec/write-file-atomic.ts';
 import type { NetworkRef, NetworkSpec } from '../../driver.ts';
+import { keepForNetwork } from '../../keep-for-network.ts';
 import type { NicOwner, LocalNic, NetworkPolicies, PlanPolicies } from '../../policies.ts';
 import type { AddressBook } from '../address-book.ts';
-import { loadRules } from '../../nft-table.ts';
 import {
   allowHairpins,
   forgetFlows,
@@ -18,6 +20,7 @@ import {
   hideBridged,
   showBridged,
   type Flow,
+  expectSwitches,
 } from './bridge-switches.ts';
 import {
   buildScript,
@@ -26,6 +29,7 @@ import {
   parseContents,
   renderPolicyTables,
   type PolicyTables,
+  buildReplacement,
 } from './policy-tables.ts';
 
 type NotedNic = NicOwner & Pick<LocalNic, 'routes'>;
@@ -151,11 +155,10 @@ export class BridgePolicies {
     await this.#load(network, renderPolicyTables(network, nics, policies), signal);
     await this.#dropQueued(network, nics, policies, signal);
     const targets = (this.#targets = new Set(all.map(({ nic }) => nic)));
-    await allowHairpins(
-      this.#commands,
-      [...seated].filter((id) => targets.has(id)),
-      signal,
-    );
+    const hairpins = [...seated].filter((id) => targets.has(id));
+    await allowHairpins(this.#commands, hairpins, signal);
+    const switches = expectSwitches(network.interface, shown?.status === 'fulfilled', hairpins);
+    keepForNetwork(this.#commands, this.#path, network, switches);
     const listens = new Set(forwards.map(({ listenAddress }) => listenAddress));
     await forgetFlows(this.#commands, this.#flows, { flows, listens }, signal);
     this.#flows = flows;
@@ -186,6 +189,7 @@ export class BridgePolicies {
 
   async #clear(network: NetworkRef, signal: AbortSignal): Promise<void> {
     if (this.#written === '') return;
+    await keptStateOf(this.#commands).release(this.#path);
     await this.#load(network, noTables, signal);
     await forgetFlows(this.#commands, this.#flows, { flows: [], listens: new Set() }, signal);
     await rm(this.#path, { force: true });
@@ -196,8 +200,10 @@ export class BridgePolicies {
     const commands = this.#commands;
     const present = parseContents(await commands.run({ program: 'nft', args: listContents }, signal), bridge);
     const text = buildScript(bridge, tables, present);
-    if (text !== '') await loadRules(commands, text, signal);
-    if (text.includes('delete table bridge ')) await hideBridged(commands, bridge, signal);
+    await keptTablesOf(commands).load(text, signal, buildReplacement(bridge, tables));
+    if (!text.includes('delete table bridge ')) return;
+    await keptStateOf(commands).release(this.#path);
+    await hideBridged(commands, bridge, signal);
   }
 
   async #write(text: string): Promise<void> {

@@ -1,3 +1,9 @@
+import {
+  type Expectation,
+  type ExpectationGroup,
+  expectLink,
+  expectOfLink,
+} from '../../../drift/expectation.ts';
 import type { Command, CommandRunner } from '../../../exec/command.ts';
 import { HostError, isHostError } from '../../../exec/host-error.ts';
 import { loadModule } from '../../../exec/load-module.ts';
@@ -45,6 +51,29 @@ export async function allowHairpins(
   await ignoreFailure(
     commands.run({ program: 'ip', args: ['-force', '-batch', '-'], input: { kind: 'text', text } }, signal),
   );
+}
+
+/** Returns what `showBridged` and `allowHairpins` have set. */
+export function expectSwitches(
+  bridge: string,
+  isFiltered: boolean,
+  hairpins: readonly string[],
+): readonly ExpectationGroup[] {
+  const filtering = ['nf_call_iptables', 'nf_call_ip6tables'].map((name) =>
+    expectOfLink(
+      bridge,
+      `setting ${name}`,
+      ({ linkinfo }) => linkinfo?.info_data?.[name] !== 0,
+      `type bridge ${name} 1`,
+    ),
+  );
+  const ports = hairpins.map((port): Expectation => ({
+    what: `the hairpin mode of ${port}`,
+    link: port,
+    isMet: async (state) => (await state.links()).get(port)?.linkinfo?.info_slave_data?.['hairpin'] !== false,
+    fix: `ip link set dev ${port} type bridge_slave hairpin on`,
+  }));
+  return [isFiltered ? [expectLink(bridge), ...filtering] : [], ports];
 }
 
 /**

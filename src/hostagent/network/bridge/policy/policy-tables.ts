@@ -1,7 +1,7 @@
 import type { CompiledForward } from '../../../../api/policy/forwards.ts';
 import { canonicalSubnet } from '../../../../base/net/subnets.ts';
 import type { NetworkSpec } from '../../driver.ts';
-import { digestChainPrefix } from '../../nft-table.ts';
+import { digestChainPrefix, dropTable } from '../../nft-table.ts';
 import { familyOf, hook, matchPorts, ruleFor, type Chains } from '../../nft-words.ts';
 import type { LocalNic, NetworkPolicies } from '../../policies.ts';
 import { firewallTable } from '../firewall.ts';
@@ -100,6 +100,17 @@ export function buildScript(networkInterface: string, tables: PolicyTables, pres
     ];
   });
   return lines.map((line) => `${line}\n`).join('');
+}
+
+/** Returns the script that replaces the tables, whatever they hold. */
+export function buildReplacement(networkInterface: string, tables: PolicyTables): string {
+  return (['inet', 'bridge'] as const)
+    .map(
+      (family) =>
+        dropTable(`${family} ${policyTable(networkInterface)}`) +
+        buildScript(networkInterface, { ...noTables, [family]: tables[family] }, new Set()),
+    )
+    .join('');
 }
 
 /** A target sees its client's address, unless the reply would then bypass this member. */

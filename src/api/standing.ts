@@ -1,14 +1,16 @@
-import type { Event } from '../../src/api/builtin.ts';
-import { findCondition, isTrue } from '../../src/api/conditions.ts';
-import type { Instance } from '../../src/api/generated/instance.ts';
-import type { Member } from '../../src/api/generated/member.ts';
-import { straysOf } from '../../src/api/healing/strays.ts';
-import { musterApiVersion, type Condition, type KubernetesObject } from '../../src/api/meta.ts';
-import { cannotMoveReason, describeMove } from '../../src/api/placement/move.ts';
-import { isJsonObject, valueAt, asText } from '../../src/base/json-object.ts';
-import { memoize } from '../../src/base/memoize.ts';
-import { isOverdue } from '../../src/api/cluster/backup.ts';
-import type { BackupSchedule } from '../../src/api/generated/backup-schedule.ts';
+import type { Event } from './builtin.ts';
+import { findCondition, isTrue, clockCondition, degradedCondition } from './conditions.ts';
+import type { Instance } from './generated/instance.ts';
+import type { Member } from './generated/member.ts';
+import type { Network } from './generated/network.ts';
+import { straysOf } from './healing/strays.ts';
+import { musterApiVersion, type Condition, type KubernetesObject } from './meta.ts';
+import { listNetworkTroubles } from './network/network-troubles.ts';
+import { cannotMoveReason, describeMove } from './placement/move.ts';
+import { isJsonObject, valueAt, asText } from '../base/json-object.ts';
+import { memoize } from '../base/memoize.ts';
+import { isOverdue } from './cluster/backup.ts';
+import type { BackupSchedule } from './generated/backup-schedule.ts';
 
 /** The five status colours. `busy` ends by itself; `warn` and `bad` need user action. */
 export type Tone = 'bad' | 'busy' | 'good' | 'idle' | 'warn';
@@ -24,6 +26,17 @@ export interface Standing {
 /** Conditions besides `Ready` that indicate a working object which needs attention. */
 const warnings = ['Healthy', 'Fresh', 'Compliant', 'Restorable', 'Survivable'];
 
+/** The conditions of a Member that need attention, with the status that says so. */
+const memberWarnings: Readonly<Record<string, Condition['status']>> = {
+  DiskPressure: 'True',
+  Listening: 'False',
+  VirtualAddress: 'False',
+  [clockCondition]: 'False',
+};
+/** The reasons of work that shows its progress, and takes as long as its data needs. */
+const longWork = ['Importing', 'Moving', 'Preparing'];
+const settlingMs = 30_000;
+
 export const standingOf = memoize((object: KubernetesObject): Standing => {
   const standing = evaluate(object);
   if (object.metadata.deletionTimestamp === undefined) return standing;
@@ -36,9 +49,23 @@ export const standingOf = memoize((object: KubernetesObject): Standing => {
   };
 });
 
-export function isProblem(object: KubernetesObject): boolean {
+/** The one definition of a problem, for `muster doctor` and the page: an object that needs attention, or stays not ready. */
+export function isProblem(object: KubernetesObject, nowMs: number): boolean {
   const { tone } = standingOf(object);
-  return tone === 'bad' || tone === 'warn';
+  if (tone !== 'busy') return tone === 'bad' || tone === 'warn';
+  const ready = findCondition({ conditions: listConditions(object) }, 'Ready');
+  return (
+    ready?.status === 'False' &&
+    !mayStayUnready(object, ready) &&
+    nowMs - Date.parse(ready.lastTransitionTime) >= settlingMs
+  );
+}
+
+function mayStayUnready(object: KubernetesObject, { reason }: Condition): boolean {
+  if (valueAt(object, ['spec', 'suspend']) === true || longWork.includes(reason)) return true;
+  // A volume waits for its first instance, and a replicator is not ready during each run.
+  if (object.kind === 'StorageVolume') return valueAt(object, ['status', 'member']) === undefined;
+  return object.kind === 'Replicator' && valueAt(object, ['status', 'lastRunStatus']) !== 'Failed';
 }
 
 /** Tolerates any shape, because a user-defined kind may have anything in this field. */
@@ -57,6 +84,7 @@ function evaluate(object: KubernetesObject): Standing {
   const kind = [musterApiVersion, 'v1'].includes(object.apiVersion) ? object.kind : '';
   if (kind === 'Instance') return evaluateInstance(object as Instance); // `kind` was checked
   if (kind === 'Member') return evaluateMember(object as Member); // `kind` was checked
+  if (kind === 'Network') return evaluateNetwork(object as Network); // `kind` was checked
   if (kind === 'BackupSchedule') return evaluateSchedule(object as BackupSchedule); // `kind` was checked
   if (kind !== 'Event') return evaluateConditions(listConditions(object));
   const { type, reason = '' } = object as Event; // `kind` was checked
@@ -80,7 +108,8 @@ function evaluateInstance(instance: Instance): Standing {
   const { tone, reason } = evaluateConditions(conditions);
   if (word === 'Error' || word === 'Unknown' || tone === 'bad') return { tone: 'bad', word, reason };
   const moveFailure = findMoveFailure(instance);
-  if (moveFailure !== undefined) return { tone: 'warn', word, reason: moveFailure };
+  const trouble = moveFailure ?? findCondition(instance.status, degradedCondition)?.message;
+  if (trouble !== undefined) return { tone: 'warn', word, reason: trouble };
   if (move !== undefined) return { tone: 'busy', word, reason: describeMove(move) };
   if (isUnplaceable(instance)) return { tone: 'warn', word, reason };
   if (tone !== 'good') return { tone: tone === 'idle' ? 'busy' : tone, word, reason };
@@ -118,7 +147,7 @@ export function findRestartReason({ status }: Instance): string | undefined {
 }
 
 /** A backup that has failed is not retried until its next run, so it needs attention at once. */
-function evaluateSchedule(schedule: BackupSchedule): Standing {
+function evaluateSchedule(schedule: BackupSchedule, nowMs = Date.now()): Standing {
   const { lastRun } = schedule.status ?? {};
   if (lastRun !== undefined && lastRun.state !== 'Complete')
     return {
@@ -126,7 +155,7 @@ function evaluateSchedule(schedule: BackupSchedule): Standing {
       word: lastRun.state,
       reason: lastRun.message,
     };
-  if (isOverdue(schedule, Date.now()))
+  if (isOverdue(schedule, nowMs))
     return {
       tone: 'bad',
       word: 'Overdue',
@@ -143,5 +172,14 @@ function evaluateMember({ status }: Member): Standing {
   if (word !== 'Online') return { tone: 'busy', word, reason };
   if (straysOf({ status }).length > 0)
     return { tone: 'warn', word, reason: 'the host has orphaned instances or volumes' };
-  return { tone: 'good', word };
+  const warning = status?.conditions?.find((one) => memberWarnings[one.type] === one.status);
+  return warning === undefined ? { tone: 'good', word } : { tone: 'warn', word, reason: warning.message };
+}
+
+function evaluateNetwork(network: Network): Standing {
+  const standing = evaluateConditions(listConditions(network));
+  const [trouble] = listNetworkTroubles(network);
+  return standing.tone === 'good' && trouble !== undefined
+    ? { ...standing, tone: 'warn', reason: `on ${trouble.member} ${trouble.what}` }
+    : standing;
 }

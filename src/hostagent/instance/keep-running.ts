@@ -1,0 +1,102 @@
+import { existsSync } from 'node:fs';
+import { isDeepStrictEqual } from 'node:util';
+import { parentOn } from '../../api/network/parent-network.ts';
+import { sha256Hex } from '../../base/sha256-hex.ts';
+import { readKernelFile } from '../exec/read-kernel-file.ts';
+import { expectLimits } from './expect-limits.ts';
+import type { ExpectationGroup } from '../drift/expectation.ts';
+import { type AttachedNic, expectNic } from '../network/expect-nic.ts';
+import { unescapeWord } from '../storage/read-mounts.ts';
+import type { InstanceRun } from './driver.ts';
+import type { Uses } from './instance-tools.ts';
+import type { Pass } from './pass.ts';
+import { applyPlan, type ApplyPlanDeps } from './apply-plan.ts';
+import { readNics } from './status/connectivity.ts';
+
+export type KeepRunningDeps = Uses<'driver' | 'kept' | 'memberName'> & { readonly portsDirectory: string };
+
+/** Detaches the devices that the kernel has lost, so that the plan attaches them again. */
+export async function detachLostDevices(
+  deps: ApplyPlanDeps & KeepRunningDeps,
+  pass: Pass,
+  signal: AbortSignal,
+): Promise<void> {
+  const { hostName: name, observed, resolution } = pass;
+  if (
+    resolution.kind !== 'resolved' ||
+    observed?.state !== 'Running' ||
+    observed.isFrozen ||
+    observed.stopRequestedAtMs !== undefined
+  )
+    return;
+  const missing = (await deps.kept?.recheck({ kind: 'Instance', name }, signal)) ?? [];
+  const lost =
+    observed.runsWith?.devices.filter(({ id }) => missing.some(({ device }) => device === id)) ?? [];
+  if (lost.length === 0) return;
+  pass.plan = { steps: lost.map((device) => ({ action: 'unplug', name, device })) };
+  await applyPlan(deps, pass, signal);
+  pass.observed = await deps.driver.observe(name, signal);
+}
+
+/** Has the NICs, mounts and limits of a running instance repaired from now on, and sets `pass.missing`. */
+export async function keepRunning(deps: KeepRunningDeps, pass: Pass, signal: AbortSignal): Promise<void> {
+  const { driver, kept } = deps;
+  const { hostName: name, observed } = pass;
+  const { pid, runsWith, spec } = observed ?? {};
+  if (kept === undefined) return;
+  // A VM that has arrived in a live move is frozen, and its NICs are disconnected on purpose.
+  const isArriving = observed?.isFrozen === true && spec?.machine !== undefined;
+  if (pid === undefined || runsWith === undefined || isArriving || observed?.stopRequestedAtMs !== undefined)
+    return kept.release(name);
+  const owner = { kind: 'Instance', name } as const;
+  const nics = listAttached(deps, pass).map(expectNic);
+  // A change of the limits that has failed halfway must not be undone.
+  const hasLimits = isDeepStrictEqual(spec?.limits, runsWith.limits);
+  const version = sha256Hex(JSON.stringify([pid, nics, runsWith.devices, hasLimits && runsWith.limits]));
+  if (!kept.has(name, version)) {
+    const run = await driver.describeRun?.(name, signal);
+    const others =
+      run === undefined
+        ? []
+        : [expectMounts(pid, run.mounts), expectLimits(run.cgroups, hasLimits ? run.limits : [])];
+    // The link is gone as soon as the process exits, before it is reaped.
+    kept.keep(name, {
+      owner,
+      version,
+      groups: [...nics, ...others],
+      isActive: () => existsSync(`/proc/${pid}/ns/net`),
+    });
+  }
+  pass.missing = (await kept.recheck(owner, signal))
+    .filter(({ isMinor }) => isMinor !== true)
+    .map(({ what }) => what);
+}
+
+/** A NIC whose change has not been applied yet is left out, because its scripts are already those of the change. */
+function listAttached({ memberName, portsDirectory }: KeepRunningDeps, pass: Pass): readonly AttachedNic[] {
+  return readNics(pass).nics.flatMap(({ host, network, spec: wanted }) => {
+    const spec = pass.observed?.runsWith?.devices
+      .filter((device) => device.type === 'nic')
+      .find(({ id }) => id === wanted.id);
+    if (spec === undefined || spec.isCutOff === true || host.nic?.refusal !== undefined) return [];
+    if (spec.bridge !== wanted.bridge || spec.network !== wanted.network || spec.wiring !== wanted.wiring)
+      return [];
+    return { type: network.spec.type, spec, host, portsDirectory, parent: parentOn(network, memberName) };
+  });
+}
+
+/** Only the mounts that are listed now are expected, because a path through a symlink is listed under another name. */
+function expectMounts(pid: number, mounts: InstanceRun['mounts']): ExpectationGroup {
+  const isMounted = (path: string): boolean =>
+    readKernelFile(`/proc/${pid}/mounts`)
+      ?.split('\n')
+      .some((line) => unescapeWord(line.split(' ')[1] ?? '') === path) !== false;
+  return [...mounts].flatMap(([device, paths]) =>
+    paths.filter(isMounted).map((path) => ({
+      what: `the mount at ${path}`,
+      device,
+      isPolled: true,
+      isMet: () => isMounted(path),
+    })),
+  );
+}

@@ -1,0 +1,82 @@
+import { isDeepStrictEqual } from 'node:util';
+import type { Network, NetworkStatusMember } from '../../api/generated/network.ts';
+import { isCreatedOn } from '../../api/is-created-on.ts';
+import { clusterName } from '../../api/names.ts';
+import { hasTunnels } from '../../api/network/network.ts';
+import { mayTearDown } from '../../api/pending-deletion.ts';
+import { linkLocalAddress } from '../../base/net/eui64.ts';
+import { ownKeys } from '../../runtime/key-stream.ts';
+import { differsIn } from '../../runtime/what-changed.ts';
+import type { HostAgentDeps } from '../host-agent-deps.ts';
+import type { AgentInformers } from '../informers.ts';
+import { buildNetworkSpec } from '../network/build-network-spec.ts';
+import { explainTunnel, probeTunnel } from '../network/probe-tunnel.ts';
+import { queueOf } from './loop.ts';
+
+export interface TunnelReport {
+  readonly unreachable: NetworkStatusMember['unreachable'];
+  /** Packets have reached every peer. */
+  readonly isOpen: boolean;
+}
+
+const healthyMs = 30_000;
+const brokenMs = 3_000;
+
+const isOtherMesh = differsIn(({ metadata, status }: Network) => [
+  metadata.generation,
+  status?.members?.map(({ name, state }) => [name, state]),
+]);
+
+/** Probes the tunnels to the other members. `wake` is called with a network whose result has changed. */
+export function createTunnelLoop(
+  deps: HostAgentDeps,
+  { clusters, networks }: AgentInformers,
+  wake: (network: string) => void,
+) {
+  const { clock, host, memberName } = deps;
+  const reports = new Map<string, TunnelReport>();
+
+  async function probe(network: Network, signal: AbortSignal): Promise<TunnelReport> {
+    const spec = buildNetworkSpec(network, memberName, clusters.get(clusterName));
+    const peers = (network.status?.nodes ?? []).filter(
+      ({ name }) => name !== memberName && isCreatedOn(network, name),
+    );
+    const results = await Promise.all(
+      peers.map(async ({ name, hwaddr, ipv4Address }) => ({
+        member: name,
+        result: await probeTunnel(
+          { clock, commands: host.commands },
+          spec,
+          ipv4Address ?? linkLocalAddress(hwaddr),
+          signal,
+        ),
+      })),
+    );
+    const unreachable = results.flatMap(({ member, result }) =>
+      result === 'blocked' || result === 'tooLarge' ? { member, message: explainTunnel(result, spec) } : [],
+    );
+    return {
+      unreachable: unreachable.length === 0 ? undefined : unreachable,
+      isOpen: results.every(({ result }) => result !== 'blocked'),
+    };
+  }
+
+  const queue = queueOf(deps, 'tunnels', 4, async (name, signal) => {
+    const network = networks.get(name);
+    if (
+      host.hasKernel !== true ||
+      network === undefined ||
+      !hasTunnels(network) ||
+      !isCreatedOn(network, memberName) ||
+      mayTearDown(network)
+    ) {
+      reports.delete(name);
+      return undefined;
+    }
+    const report = await probe(network, signal);
+    if (!isDeepStrictEqual(report, reports.get(name))) wake(name);
+    reports.set(name, report);
+    return { recheckMs: report.unreachable === undefined ? healthyMs : brokenMs };
+  });
+  return { queue, keys: ownKeys(networks, isOtherMesh), findReport: (name: string) => reports.get(name) };
+}

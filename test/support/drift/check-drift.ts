@@ -1,0 +1,59 @@
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { findCondition } from '../../../src/api/conditions.ts';
+import { instances } from '../../../src/api/generated/resources.ts';
+import type { TestCluster } from '../cluster.ts';
+import { elapse } from '../elapse.ts';
+import { eventually } from '../eventually.ts';
+import { type HostFacts, listHostFacts, runOnHost } from './host-facts.ts';
+
+export interface Drift {
+  /** The host before the set-up. */
+  readonly before: HostFacts;
+  /** The containers whose limits and mounts are changed too. */
+  readonly guests?: readonly string[];
+  /** Chooses among the facts. By default, all. */
+  readonly only?: RegExp;
+  /** This instance may report a lost interface, instead of getting it back. */
+  readonly reporter?: string;
+}
+
+/** Less than any resync, and more than the polling of files. */
+const repairMs = 40_000;
+
+/** Undoes each fact that the set-up has added, and waits until all hold again. Returns the commands that it ran. */
+export async function checkDrift(
+  cluster: TestCluster,
+  { before, guests = [], only = /./, reporter }: Drift,
+): Promise<readonly string[]> {
+  const pids = await Promise.all(
+    guests.map(async (name) => (await cluster.get(instances, name)).status?.pid ?? 0),
+  );
+  const countRepairs = () =>
+    readFileSync(cluster.lab.member(1).logFile, 'utf8').split('the host has drifted').length;
+  // The first comparison of what is new follows within this time.
+  await elapse(3_000, 'expiry');
+  let facts = await listHostFacts(cluster, pids);
+  const added = [...facts.keys()].filter(
+    (fact) => !before.has(fact) || fact.includes('ipv4/conf/all/forwarding'),
+  );
+  const ran: string[] = [];
+  for (const fact of added.filter((one) => only.test(one)))
+    for (const command of facts.get(fact) ?? []) {
+      const repairs = countRepairs();
+      await runOnHost(cluster, command);
+      ran.push(command);
+      await eventually(`the repair after "${command}"`, repairMs, async () => {
+        facts = await listHostFacts(cluster, pids);
+        const lost = added.filter((one) => !facts.has(one));
+        if (reporter !== undefined && fact === added.at(-1) && lost.length > 0) {
+          const { status } = await cluster.get(instances, reporter);
+          assert.equal(findCondition(status, 'Serving')?.message, `its host lacks ${fact}`);
+        } else assert.deepEqual(lost, []);
+        // The log has every repair, and Events are limited in rate. These two have Events of their own.
+        if (!/^mount |muster-plug|swtpm/.test(fact))
+          assert(countRepairs() > repairs, 'the repair was not reported');
+      });
+    }
+  return ran;
+}

@@ -1,0 +1,102 @@
+import assert from 'node:assert/strict';
+import { globSync, readFileSync } from 'node:fs';
+import path from 'node:path';
+import { earliestNow, latestNow, systemClock } from '../../../src/base/clock.ts';
+import { expectTime, findMajorityOffset } from '../../../src/membership/clock/judge-clock.ts';
+import { MemberClock } from '../../../src/membership/clock/member-clock.ts';
+
+const [startMs, dayMs] = [Date.UTC(2_027, 0), 86_400_000];
+
+function jumpBy(skewMs: number) {
+  const host = { ...systemClock, now: () => startMs, monotonicMs: () => 0 };
+  const clock = new MemberClock(host, startMs);
+  host.now = () => startMs + skewMs;
+  const read = () => [earliestNow(clock), clock.now(), latestNow(clock)].map((ms) => (ms - startMs) / dayMs);
+  return { clock, host, read };
+}
+
+describe("a member's clock", () => {
+  it('ignores a jump until it is checked, and while the majority contradicts it', () => {
+    const { clock, read } = jumpBy(40 * dayMs);
+    assert.deepEqual(read(), [0, 0, 0]);
+    clock.confirm(startMs, 0);
+    clock.leaveUnconfirmed();
+    assert.deepEqual([read(), clock.read().trust], [[0, 0, 0], 'outvoted']);
+  });
+
+  it('erases by the earlier time and promises by the later one, until a jump is confirmed', () => {
+    for (const days of [40, -40]) {
+      const { clock, host, read } = jumpBy(days * dayMs);
+      clock.leaveUnconfirmed();
+      assert.deepEqual(read(), [Math.min(0, days), days, Math.max(0, days)]);
+      clock.confirm(host.now(), 0);
+      assert.deepEqual(read(), [days, days, days]);
+    }
+  });
+
+  it('never goes back to 1970', () => {
+    const { clock, read } = jumpBy(-startMs);
+    clock.leaveUnconfirmed();
+    assert.deepEqual(read(), [0, 0, 0]);
+  });
+
+  it('accounts for a stop by the uptime, and for a reboot of up to an hour', () => {
+    const record = { timeMs: 0, bootId: 'a', uptimeMs: 0 };
+    assert.equal(expectTime(record, { timeMs: dayMs, bootId: 'a', uptimeMs: dayMs }), dayMs);
+    assert.equal(expectTime(record, { timeMs: dayMs, bootId: 'a', uptimeMs: 5 }), 5);
+    assert.equal(expectTime(record, { timeMs: 600_000, bootId: 'b', uptimeMs: 5 }), 600_000);
+    assert.equal(expectTime(record, { timeMs: dayMs, bootId: 'b', uptimeMs: 5 }), 5);
+  });
+
+  it('needs a majority of at least two hosts', () => {
+    const cases = [[], [dayMs], [0], [0, dayMs], [dayMs, dayMs], [0, dayMs, dayMs]];
+    assert.deepEqual(cases.map(findMajorityOffset), [undefined, undefined, 0, 0, dayMs, undefined]);
+  });
+});
+
+const stamp = 'it only writes a timestamp';
+const again = 'the user can log in or ask again';
+const pace = 'the time only paces a step that is safe at any time';
+const reissued = 'no member runs yet, and one reissues what is not valid';
+const pinned = 'only the key of the certificate counts';
+
+/** The files that read the plain time and can delete or sign, with the reason why that time decides nothing irreversible. */
+const harmless: Readonly<Record<string, string>> = {
+  'apiserver/builtin-controllers/definition.ts': stamp,
+  'apiserver/builtin-controllers/edit-stored.ts': stamp,
+  'apiserver/builtin-controllers/session.ts': again,
+  'apiserver/subresources/certificate.ts': again,
+  'backup/capture/capture-group.ts': stamp,
+  'backup/points/reconcile-points.ts': stamp,
+  'controllers/ceph.ts': pace,
+  'controllers/healing/standby.ts': pace,
+  'controllers/instance-set.ts': pace,
+  'daemon/commands/cluster/restore.ts': reissued,
+  'daemon/commands/init.ts': reissued,
+  'daemon/git/webhook-route.ts': stamp,
+  'daemon/run/serve-api.ts': again,
+  'hostagent/trash/trash-space.ts': pace,
+  'membership/client/approach-cluster.ts': pinned,
+  'membership/client/fetch-token.ts': pinned,
+  'membership/client/issue-join-token.ts': again,
+  'membership/files/complete-identity.ts': reissued,
+  'membership/files/write-member.ts': reissued,
+  'membership/joining/token-claim.ts': again,
+  'membership/links/exchange-token.ts': again,
+  'membership/links/link-pass.ts': pinned,
+  'restore/apply/refill-disks.ts': stamp,
+  'restore/reconcile-restores.ts': stamp,
+};
+
+describe('irreversible decisions that read the wall clock', () => {
+  it('read `earliestNow`, or are listed as harmless', () => {
+    const source = path.join(import.meta.dirname, '../../../src');
+    const irreversible =
+      /[aA]pi\.delete\b|\b(createAuthority|deleteEntries|dropTrashItem|sign[A-Z]\w*|withRenewedUsers)\(/;
+    const found = globSync('**/*.ts', { cwd: source, exclude: ['cli/**'] }).filter((file) => {
+      const text = readFileSync(path.join(source, file), 'utf8');
+      return irreversible.test(text) && /[cC]lock\.now\(\)/.test(text) && !text.includes('earliestNow(');
+    });
+    assert.deepEqual(found.toSorted(), Object.keys(harmless).toSorted());
+  });
+});
