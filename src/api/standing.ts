@@ -38,7 +38,8 @@ const longWork = ['Importing', 'Moving', 'Preparing'];
 const settlingMs = 30_000;
 
 export const standingOf = memoize((object: KubernetesObject): Standing => {
-  const standing = evaluate(object);
+  // oxlint-disable-next-line muster/no-system-time -- only clients call this, and the page has no Clock
+  const standing = evaluate(object, Date.now());
   if (object.metadata.deletionTimestamp === undefined) return standing;
   const conditions = listConditions(object);
   const held = conditions.find(({ type, status }) => type === 'InUse' && status === 'True');
@@ -80,12 +81,12 @@ export function listConditions(object: KubernetesObject): Condition[] {
   }));
 }
 
-function evaluate(object: KubernetesObject): Standing {
+function evaluate(object: KubernetesObject, nowMs: number): Standing {
   const kind = [musterApiVersion, 'v1'].includes(object.apiVersion) ? object.kind : '';
   if (kind === 'Instance') return evaluateInstance(object as Instance); // `kind` was checked
   if (kind === 'Member') return evaluateMember(object as Member); // `kind` was checked
   if (kind === 'Network') return evaluateNetwork(object as Network); // `kind` was checked
-  if (kind === 'BackupSchedule') return evaluateSchedule(object as BackupSchedule); // `kind` was checked
+  if (kind === 'BackupSchedule') return evaluateSchedule(object as BackupSchedule, nowMs); // `kind` was checked
   if (kind !== 'Event') return evaluateConditions(listConditions(object));
   const { type, reason = '' } = object as Event; // `kind` was checked
   return { tone: type === 'Warning' ? 'warn' : 'idle', word: reason };
@@ -147,7 +148,7 @@ export function findRestartReason({ status }: Instance): string | undefined {
 }
 
 /** A backup that has failed is not retried until its next run, so it needs attention at once. */
-function evaluateSchedule(schedule: BackupSchedule, nowMs = Date.now()): Standing {
+function evaluateSchedule(schedule: BackupSchedule, nowMs: number): Standing {
   const { lastRun } = schedule.status ?? {};
   if (lastRun !== undefined && lastRun.state !== 'Complete')
     return {

@@ -4,6 +4,7 @@ import type { Instance } from '../api/generated/instance.ts';
 import { snapshots as resource } from '../api/generated/resources.ts';
 import { isUnheard } from '../api/healing/is-unheard.ts';
 import { keyOf } from '../api/resource.ts';
+import { latestNow } from '../base/clock.ts';
 import { isDeleting } from '../reconcilers/finalizers.ts';
 import { buildScheduled, findDue, type Scheduled } from '../reconcilers/snapshot/due.ts';
 import type { ClusterWriter } from '../runtime/cluster-api.ts';
@@ -71,7 +72,7 @@ export function createSnapshotScheduleController(
       // Skip an offline member: the Snapshots would pile up, and all have the same content when it returns.
       if (isUnheard(members.get(source.status?.member ?? ''))) return undefined;
       try {
-        const dueMs = findDue(source, clock.now());
+        const dueMs = findDue(source, latestNow(clock));
         if (dueMs === undefined || dueMs === taken.get(key)) return undefined;
         taken.set(key, dueMs);
         await clusterApi.create(resource, buildScheduled(source, dueMs), signal);

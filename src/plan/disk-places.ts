@@ -3,8 +3,8 @@ import { profiles, storagePools, storageVolumes } from '../api/generated/resourc
 import type { StoragePoolStatusMember } from '../api/generated/storage-pool.ts';
 import type { StorageVolume } from '../api/generated/storage-volume.ts';
 import { expandPresent } from '../api/instance/expand-instance.ts';
+import { findRootDisk } from '../api/instance/root-disk.ts';
 import type { StoreView } from '../apiserver/admission/store-view.ts';
-import { findRootDisk } from '../reconcilers/instance/devices.ts';
 
 export type Disk = Instance | StorageVolume;
 

@@ -86,19 +86,15 @@ describe('long: drift of every type of network and device', function () {
         await using cleanup = new AsyncDisposableStack();
         if (isEncrypted) {
           await muster('cluster set cluster.tunnel_encryption=wireguard');
-          cleanup.defer(async () => void (await muster('cluster unset cluster.tunnel_encryption')));
+          cleanup.defer(async () => {
+            await muster('cluster unset cluster.tunnel_encryption');
+          });
           await eventually('WireGuard', 60_000, () => runOnHost(cluster(), 'ip link | grep muster_wg'));
         }
         await applyNetwork(cluster(), name, { type: type as NetworkSpec['type'], ...spec });
-        cleanup.defer(
-          async () =>
-            void (await cluster().kubectl([
-              'delete',
-              '--ignore-not-found',
-              'instance/guest',
-              `network/${name}`,
-            ])),
-        );
+        cleanup.defer(async () => {
+          await cluster().kubectl(['delete', '--ignore-not-found', 'instance/guest', `network/${name}`]);
+        });
         await cluster().apply(
           buildInstance('guest', {
             placement: { member: 'n1' },

@@ -8,7 +8,7 @@ import {
   type OvnSigner,
   type SigningKey,
 } from '../../api/network/ovn.ts';
-import { type Clock, earliestNow } from '../../base/clock.ts';
+import { type Clock, earliestNow, latestNow } from '../../base/clock.ts';
 import type { ClusterApi } from '../../runtime/cluster-api.ts';
 
 export interface OvnAuthority {
@@ -29,7 +29,11 @@ export function createAuthorityReader(clusterApi: ClusterApi, signer: OvnSigner,
   async function load(signal: AbortSignal): Promise<SigningKey> {
     const { data } = (await clusterApi.get(secrets, name, signal)) ?? {};
     const decode = (key: string): string => decodeSecretText(data?.[key]);
-    if (data !== undefined) return { certPem: decode('tls.crt'), keyPem: decode('tls.key') };
+    if (data !== undefined) {
+      if (hasBegun(decode('tls.crt'), clock))
+        return { certPem: decode('tls.crt'), keyPem: decode('tls.key') };
+      await clusterApi.delete(secrets, name, {}, signal);
+    }
     const made = await signer.createAuthority(earliestNow(clock));
     const stringData = { 'tls.crt': made.certPem, 'tls.key': made.keyPem };
     await clusterApi.create(
@@ -49,11 +53,17 @@ export function createAuthorityReader(clusterApi: ClusterApi, signer: OvnSigner,
       certPem: key.certPem,
       credentials: { caPem: key.certPem, certPem, keyPem: own.keyPem },
       async certify(member, publicKeyPem, known) {
-        if (known !== undefined && isIssued(known, issuer, publicKeyPem)) return known;
+        if (known !== undefined && isIssued(known, issuer, publicKeyPem) && hasBegun(known, clock))
+          return known;
         return signer.sign(key, member, publicKeyPem, earliestNow(clock)).catch(() => undefined);
       },
     });
   };
+}
+
+/** A new CA interrupts OVN's connections, so a certificate must be from the future by either time. */
+function hasBegun(certPem: string, clock: Clock): boolean {
+  return new X509Certificate(certPem).validFromDate.getTime() <= latestNow(clock);
 }
 
 function isIssued(certPem: string, issuer: X509Certificate, publicKeyPem: string): boolean {

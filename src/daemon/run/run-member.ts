@@ -19,7 +19,7 @@ import {
 } from '../../membership/certificates/reconcile-certificates.ts';
 import { checkClock, watchClock } from '../../membership/clock/check-clock.ts';
 import { clockFileOf, openMemberClock } from '../../membership/clock/clock-witnesses.ts';
-import { MemberClock } from '../../membership/clock/member-clock.ts';
+import type { MemberClock } from '../../membership/clock/member-clock.ts';
 import { createKubeconfigEditor } from '../../membership/files/kubeconfig-file.ts';
 import type { KeyedCertificate } from '../../membership/pki/certificates.ts';
 import { isMemberOf } from '../../membership/pki/is-member-of.ts';
@@ -133,14 +133,14 @@ export async function startMember(given: MemberContext): Promise<RunningMember> 
   };
 }
 
-/** The first start after an upgrade has no record of the time, so the other members are asked before anything reads it. */
+/** Unless a record accounts for the host's time, the other members are asked before anything reads it. */
 async function openCheckedClock(context: MemberContext): Promise<MemberClock> {
   const {
     dataDir,
     platform: { witnesses },
   } = context;
   const clock = await openMemberClock(dataDir, context.clock, witnesses);
-  if (existsSync(clockFileOf(dataDir))) return clock;
+  if (existsSync(clockFileOf(dataDir)) && clock.read().trust === 'trusted') return clock;
   const peers = await readPeersFile(dataDir.peers);
   await checkClock({ ...context, clock, witnesses, listPeers: () => peers }, new AbortController().signal);
   return clock;

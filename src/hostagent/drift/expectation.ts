@@ -23,6 +23,9 @@ export interface Expectation {
   readonly isMinor?: true;
 }
 
+/** What the kernel first reported of a device, for properties that Muster does not choose, such as an interface's index. */
+export type Baseline = Record<string, number | undefined>;
+
 /** Expectations in the order of their fixes. */
 export type ExpectationGroup = readonly Expectation[];
 

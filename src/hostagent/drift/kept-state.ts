@@ -1,6 +1,6 @@
 import { Turns } from '../../base/turns.ts';
 import type { CommandRunner } from '../exec/command.ts';
-import type { Expectation, ExpectationGroup } from './expectation.ts';
+import type { Expectation, ExpectationGroup, Baseline } from './expectation.ts';
 import { HostState } from './host-state.ts';
 
 /** The object that gets the Events, and whose reconcile restores what has no fix. An instance has its name on this host. */
@@ -43,6 +43,9 @@ export class KeptState {
   readonly #commands: CommandRunner;
   readonly #wanted = new Map<string, WantedState>();
   readonly #missing = new Map<string, Missing>();
+  /** By key: what the last fix has left unmet. Repeating that fix at once could cause its own next event. */
+  readonly #futile = new Map<string, string>();
+  readonly #baselines = new Map<string, Map<string, Baseline>>();
   readonly #turns = new Turns();
 
   constructor(commands: CommandRunner) {
@@ -65,9 +68,31 @@ export class KeptState {
     if (this.#turns.isTaken(key)) await this.#turns.run(key, () => Promise.resolve());
   }
 
+  /** For a reconcile that is about to repair something itself, which no audit may have seen yet. */
+  async auditAndSuspend(key: string, signal: AbortSignal): Promise<void> {
+    await this.audit([key], signal).catch(() => signal.throwIfAborted());
+    await this.suspend(key);
+  }
+
   async release(key: string): Promise<void> {
     await this.suspend(key);
-    this.#missing.delete(key);
+    this.#forget(key);
+  }
+
+  /** By device ID. They outlive `suspend`, so that another change does not make a loss look normal. */
+  baselinesOf(key: string): Map<string, Baseline> {
+    const baselines = this.#baselines.get(key) ?? new Map<string, Baseline>();
+    this.#baselines.set(key, baselines);
+    return baselines;
+  }
+
+  /** Lets the next audit repeat the fixes that had no effect. */
+  allowRetries(): void {
+    this.#futile.clear();
+  }
+
+  #forget(key: string): void {
+    for (const byKey of [this.#wanted, this.#missing, this.#futile, this.#baselines]) byKey.delete(key);
   }
 
   /** Returns the keys that have such an expectation. */
@@ -95,6 +120,7 @@ export class KeptState {
     const keys = [...this.#missing]
       .filter(([, { owner }]) => owner.kind === kind && owner.name === name)
       .map(([key]) => key);
+    for (const key of keys) this.#futile.delete(key);
     await this.audit(keys, signal);
     return keys.flatMap((key) => (this.#wanted.has(key) ? (this.#missing.get(key)?.expectations ?? []) : []));
   }
@@ -114,10 +140,13 @@ export class KeptState {
   async audit(keys: readonly string[], signal: AbortSignal): Promise<void> {
     const before = new HostState(this.#commands, signal);
     const drifted: (readonly [string, WantedState, readonly Expectation[]])[] = [];
+    // A listing that fails must not keep the other keys from their repair.
+    const errors: unknown[] = [];
     // Chosen before the first listing, which must not be older than an expectation.
     for (const [key, wanted] of keys.map((one) => [one, this.#wanted.get(one)] as const)) {
       if (wanted === undefined) continue;
-      const unmet = await findUnmet(wanted.groups, before);
+      const unmet = await findUnmet(wanted.groups, before).catch((error: unknown) => void errors.push(error));
+      if (unmet === undefined) continue;
       if (unmet.length === 0) this.#report(key, wanted, [], []);
       else drifted.push([key, wanted, unmet]);
     }
@@ -127,12 +156,18 @@ export class KeptState {
     const after = hasFixes ? new HostState(this.#commands, signal) : before;
     for (const [key, wanted, unmet] of drifted)
       this.#report(key, wanted, unmet, await findUnmet(wanted.groups, after));
+    if (errors.length > 0) throw errors[0];
   }
 
   #fix(key: string, wanted: WantedState, unmet: readonly Expectation[], signal: AbortSignal): Promise<void> {
     return this.#turns.take(key, signal, async () => {
       const script = [...new Set(unmet.flatMap(({ fix }) => fix ?? []))].join('\n');
-      if (script === '' || !this.#applies(key, wanted)) return;
+      if (
+        script === '' ||
+        this.#futile.get(key) === [...listNames(unmet)].join() ||
+        !this.#applies(key, wanted)
+      )
+        return;
       // A line that fails does not stop the others, and shows in the comparison that follows.
       await this.#commands
         .run(
@@ -146,8 +181,7 @@ export class KeptState {
   #applies(key: string, wanted: WantedState): boolean {
     if (this.#wanted.get(key) !== wanted) return false;
     if (wanted.isActive?.() !== false) return true;
-    this.#wanted.delete(key);
-    this.#missing.delete(key);
+    this.#forget(key);
     return false;
   }
 
@@ -162,6 +196,8 @@ export class KeptState {
     const earlier = listNames(this.#missing.get(key)?.expectations ?? []);
     if (left.length === 0) this.#missing.delete(key);
     else this.#missing.set(key, { owner, expectations: left });
+    // A fix that has only uncovered the rest of its group was not futile.
+    this.#futile.set(key, left.every((one) => found.includes(one)) ? [...listNames(left)].join() : '');
     const checked = groups.filter(
       (group) => !group.some((one) => one.isRequired === true && left.includes(one)),
     );

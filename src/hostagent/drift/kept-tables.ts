@@ -36,6 +36,8 @@ const sampleScript = 'nft -f - && exec nft --stateless list ruleset';
 export class KeptTables {
   /** Called with a table that should be compared soon. */
   onKept: ((name: string) => void) | undefined;
+  /** Called with the tables that a reconcile has restored before `repair` did. */
+  onRestored: ((tables: readonly WantedTable[]) => void) | undefined;
   readonly #commands: CommandRunner;
   readonly #tables = new Map<string, Kept>();
   readonly #turns = new Turns();
@@ -50,6 +52,17 @@ export class KeptTables {
       if (script !== '') await this.#run('nft', ['-f', '-'], script, signal);
       this.keep(wanted);
     });
+  }
+
+  /** Like `load`, for a caller that has seen another version in the kernel. If the wanted one was kept already, that is a repair. */
+  async replace(script: string, signal: AbortSignal, wanted = script): Promise<void> {
+    const { names, tables } = parseTableScript(script === '' ? '' : wanted);
+    const known = names.flatMap((name) => this.#tables.get(name) ?? []);
+    const isRepair =
+      known.length === tables.length &&
+      known.every(({ isPending, text }, at) => !isPending && text === tables[at]?.text);
+    await this.load(script, signal, wanted);
+    if (isRepair) this.onRestored?.(tables);
   }
 
   /** Keeps the tables of a script that is loaded already, or that a helper loads. Forgets those that it only drops. */

@@ -30,6 +30,7 @@ export async function repairDrift(deps: DriftDeps, signal: AbortSignal): Promise
   const state = keptStateOf(commands);
   const tables = keptTablesOf(commands);
   const due = { keys: new Set<string>(), links: new Set<string>(), tables: new Set<string>() };
+  const retry = { dueMs: 0 };
   const reportLasting = createFailureReporter(deps);
 
   const passes: Readonly<Record<string, (signal: AbortSignal) => Promise<number | undefined>>> = {
@@ -43,6 +44,10 @@ export async function repairDrift(deps: DriftDeps, signal: AbortSignal): Promise
     },
     async state(until) {
       const startMs = clock.monotonicMs();
+      if (startMs >= retry.dueMs) {
+        state.allowRetries();
+        retry.dueMs = startMs + retryMs / 2;
+      }
       const changed = state.select(({ link = '' }) => due.links.has(link) || due.links.has('all'));
       due.links.clear();
       for (const key of [...changed, ...state.listMissing().keys()]) due.keys.add(key);
@@ -81,6 +86,7 @@ export async function repairDrift(deps: DriftDeps, signal: AbortSignal): Promise
     queue.addAfter('rules', ownChangeMs);
   };
   tables.onKept = compareLater;
+  tables.onRestored = (restored) => deps.onTables('repaired', restored);
   state.listener = {
     ...deps,
     onKept(key) {

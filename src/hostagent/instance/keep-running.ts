@@ -4,7 +4,7 @@ import { parentOn } from '../../api/network/parent-network.ts';
 import { sha256Hex } from '../../base/sha256-hex.ts';
 import { readKernelFile } from '../exec/read-kernel-file.ts';
 import { expectLimits } from './expect-limits.ts';
-import type { ExpectationGroup } from '../drift/expectation.ts';
+import type { ExpectationGroup, Baseline, Expectation } from '../drift/expectation.ts';
 import { type AttachedNic, expectNic } from '../network/expect-nic.ts';
 import { unescapeWord } from '../storage/read-mounts.ts';
 import type { InstanceRun } from './driver.ts';
@@ -24,6 +24,7 @@ export async function detachLostDevices(
   const { hostName: name, observed, resolution } = pass;
   if (
     resolution.kind !== 'resolved' ||
+    pass.progress !== undefined ||
     observed?.state !== 'Running' ||
     observed.isFrozen ||
     observed.stopRequestedAtMs !== undefined
@@ -49,7 +50,17 @@ export async function keepRunning(deps: KeepRunningDeps, pass: Pass, signal: Abo
   if (pid === undefined || runsWith === undefined || isArriving || observed?.stopRequestedAtMs !== undefined)
     return kept.release(name);
   const owner = { kind: 'Instance', name } as const;
-  const nics = listAttached(deps, pass).map(expectNic);
+  const baselines = kept.baselinesOf(name);
+  const baselineOf = (device: string): Baseline => {
+    const known = baselines.get(device);
+    // A reboot from inside attaches every device again.
+    const baseline = known?.['first process'] === pid ? known : { 'first process': pid };
+    baselines.set(device, baseline);
+    return baseline;
+  };
+  const nics = listAttached(deps, pass).map((nic) =>
+    expectNic({ ...nic, baseline: baselineOf(nic.spec.id) }),
+  );
   // A change of the limits that has failed halfway must not be undone.
   const hasLimits = isDeepStrictEqual(spec?.limits, runsWith.limits);
   const version = sha256Hex(JSON.stringify([pid, nics, runsWith.devices, hasLimits && runsWith.limits]));
@@ -58,7 +69,7 @@ export async function keepRunning(deps: KeepRunningDeps, pass: Pass, signal: Abo
     const others =
       run === undefined
         ? []
-        : [expectMounts(pid, run.mounts), expectLimits(run.cgroups, hasLimits ? run.limits : [])];
+        : [expectMounts(pid, run.mounts, baselineOf), expectLimits(run.cgroups, hasLimits ? run.limits : [])];
     // The link is gone as soon as the process exits, before it is reaped.
     kept.keep(name, {
       owner,
@@ -73,7 +84,10 @@ export async function keepRunning(deps: KeepRunningDeps, pass: Pass, signal: Abo
 }
 
 /** A NIC whose change has not been applied yet is left out, because its scripts are already those of the change. */
-function listAttached({ memberName, portsDirectory }: KeepRunningDeps, pass: Pass): readonly AttachedNic[] {
+function listAttached(
+  { memberName, portsDirectory }: KeepRunningDeps,
+  pass: Pass,
+): readonly Omit<AttachedNic, 'baseline'>[] {
   return readNics(pass).nics.flatMap(({ host, network, spec: wanted }) => {
     const spec = pass.observed?.runsWith?.devices
       .filter((device) => device.type === 'nic')
@@ -85,18 +99,30 @@ function listAttached({ memberName, portsDirectory }: KeepRunningDeps, pass: Pas
   });
 }
 
-/** Only the mounts that are listed now are expected, because a path through a symlink is listed under another name. */
-function expectMounts(pid: number, mounts: InstanceRun['mounts']): ExpectationGroup {
-  const isMounted = (path: string): boolean =>
-    readKernelFile(`/proc/${pid}/mounts`)
-      ?.split('\n')
-      .some((line) => unescapeWord(line.split(' ')[1] ?? '') === path) !== false;
+/**
+ * Only the mounts that have been listed are expected, because a path through a symlink is listed under another name. A mount keeps
+ * its ID if the guest renames a directory above it.
+ */
+function expectMounts(
+  pid: number,
+  mounts: InstanceRun['mounts'],
+  baselineOf: (device: string) => Baseline,
+): ExpectationGroup {
   return [...mounts].flatMap(([device, paths]) =>
-    paths.filter(isMounted).map((path) => ({
-      what: `the mount at ${path}`,
-      device,
-      isPolled: true,
-      isMet: () => isMounted(path),
-    })),
+    paths.map((path): Expectation => {
+      const baseline = baselineOf(device);
+      function isMet(): boolean {
+        const rows = readKernelFile(`/proc/${pid}/mountinfo`)
+          ?.split('\n')
+          .map((line) => line.split(' '));
+        const [id] = rows?.find((row) => unescapeWord(row[4] ?? '') === path) ?? [];
+        if (id !== undefined) baseline[path] = Number(id);
+        return (
+          baseline[path] === undefined || rows?.some(([one]) => Number(one) === baseline[path]) !== false
+        );
+      }
+      isMet(); // takes the baseline
+      return { what: `the mount at ${path}`, device, isPolled: true, isMet };
+    }),
   );
 }

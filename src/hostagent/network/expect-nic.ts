@@ -13,6 +13,7 @@ import {
   expectSysctl,
   expectUp,
   isSameSubnet,
+  type Baseline,
 } from '../drift/expectation.ts';
 import type { Route } from '../drift/host-state.ts';
 import { expectUnaddressed } from '../ovn/host-network.ts';
@@ -34,6 +35,7 @@ export interface AttachedNic {
   readonly host: NetworkHost;
   readonly parent: string | undefined;
   readonly portsDirectory: string;
+  readonly baseline: Baseline;
 }
 
 interface PortVlans {
@@ -154,7 +156,7 @@ function expectHostBridgePort(nic: AttachedNic): ExpectationGroup {
   const connect = `ip link set dev ${host.id} nomaster && sh ${quoteForShell(portScriptOf(nic.portsDirectory, host.id))}`;
   return [
     ...withConnect(nic, connect, [...expectPort(host.id, parent, isIsolated), vlans]),
-    expectFirstMtu(host.id),
+    expectFirstMtu(nic, host.id),
   ];
 }
 
@@ -165,7 +167,7 @@ function expectRelay(nic: AttachedNic): ExpectationGroup {
     address === hwaddr.toLowerCase() && flags.includes('ALLMULTI') && flags.includes('UP');
   return [
     ...withScript(nic, [expectLink(link), expectOfLink(link, 'settings', isWhole), expectUp(id)]),
-    ...[id, link].map(expectFirstMtu),
+    ...[id, link].map((one) => expectFirstMtu(nic, one)),
   ];
 }
 
@@ -193,7 +195,7 @@ function expectRouted(nic: AttachedNic): ExpectationGroup {
   const way = { link: id, protocol: routeProtocols.routedNic };
   const hostEnd = [
     expectOfLink(id, 'group', ({ group }) => group === `${bridgeGroup}`, `group ${bridgeGroup}`),
-    spec.mtu === undefined ? expectFirstMtu(id) : expectMtu(id, spec.mtu),
+    spec.mtu === undefined ? expectFirstMtu(nic, id) : expectMtu(id, spec.mtu),
     expectSysctl(id, 'ipv6', 'accept_ra', 0),
     ...withConnect(nic, `ip link set dev ${id} up`, [expectUp(id)]),
   ];
@@ -245,35 +247,41 @@ function expectProxy(parent: string, address: string): ExpectationGroup {
 }
 
 /** The kernel deletes such a NIC inside its container together with its lower interface. */
-function expectDirect({ host, parent = '', type }: AttachedNic): ExpectationGroup {
+function expectDirect({ baseline, host, parent = '', type }: AttachedNic): ExpectationGroup {
   const vlan = host.nic?.vlan;
   if (type === 'physical' && vlan === undefined) return [];
   const lowers = vlan === undefined || type === 'physical' ? [parent] : [parent, vlanNameOf(parent, vlan)];
-  const stacked = lowers.map((link): Expectation => {
-    let firstIndex: number | undefined;
-    return {
-      what: `its NIC on ${link}`,
-      link,
-      device: host.id,
-      async isMet(state) {
-        const links = await state.links();
-        const index = links.get(link)?.ifindex ?? 0;
-        firstIndex ??= index;
-        return index === firstIndex || !links.has(parent);
-      },
-    };
-  });
+  const stacked = lowers.map((link): Expectation => ({
+    what: `its NIC on ${link}`,
+    link,
+    device: host.id,
+    async isMet(state) {
+      const links = await state.links();
+      const index = links.get(link)?.ifindex ?? 0;
+      return index === (baseline[link] ??= index) || !links.has(parent);
+    },
+  }));
   return [...stacked, ...expectParent(parent)];
 }
 
-/** For an interface that has inherited its MTU when it was attached. A larger one does no harm. */
-function expectFirstMtu(id: string): Expectation {
-  let firstMtu: number | undefined;
+/** For an interface that has inherited its MTU when it was attached. A larger one does no harm, and a macvlan shrinks with its parent. */
+function expectFirstMtu({ baseline, parent = '', type }: AttachedNic, link: string): Expectation {
+  let wanted = 0;
   return {
-    ...expectOfLink(id, 'MTU', ({ mtu }) => mtu >= (firstMtu ??= mtu)),
+    what: `the MTU of ${link}`,
+    link,
     isMinor: true,
+    async isMet(state) {
+      const links = await state.links();
+      const mtu = links.get(link)?.mtu ?? 0;
+      wanted = Math.min(
+        (baseline[link] ??= mtu),
+        (type === 'macvlan' ? links.get(parent)?.mtu : undefined) ?? Infinity,
+      );
+      return mtu >= wanted;
+    },
     get fix() {
-      return firstMtu === undefined ? undefined : `ip link set dev ${id} mtu ${firstMtu}`;
+      return `ip link set dev ${link} mtu ${wanted}`;
     },
   };
 }

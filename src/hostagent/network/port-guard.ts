@@ -78,8 +78,11 @@ export function createPortGuard(commands: CommandRunner, directory: string): Por
       const load = async (id: string): Promise<void> => {
         const text = await readText(pathOf(id));
         const wanted = /chain rules_(\w+) /.exec(text)?.[1];
-        if (text === '' || wanted === digests.get(id)) return tables.keep(text);
-        await tables.load(text, signal).catch(async (error: unknown) => {
+        if (text === '' || wanted === digests.get(id)) {
+          tables.keep(text);
+          return;
+        }
+        await tables.replace(text, signal).catch(async (error: unknown) => {
           // The interface may have disappeared with its instance.
           if ((await listLinks(signal)).has(id)) throw error;
         });

@@ -101,7 +101,7 @@ export class OvnHost {
       const kept = keptStateOf(commands);
       const isLoaded = keepIfLoaded(commands, tables, buildDetour({ address, underlay }, links, vswitch));
       if (!isLoaded || kept.listMissing().has(detourTable)) {
-        await kept.suspend(detourTable);
+        await kept.auditAndSuspend(detourTable, signal);
         await makeDetour(tools, vswitch, { address, underlay }, signal);
       }
       const owner = { kind: 'Member', name: 'ovn' } as const;

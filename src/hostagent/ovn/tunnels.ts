@@ -81,6 +81,10 @@ export async function makeDetour(
     );
   }
   const mtu = `mtu_request=${underlay.mtu}`;
+  const links = await listLinks(commands, signal);
+  // The switch does not recreate an interface of its own that was deleted.
+  if (!links.has(tunnelBridge) || !links.has(wire))
+    await vswitch.change([['--if-exists', 'del-br', tunnelBridge]], signal);
   await vswitch.change(
     [
       ['--may-exist', 'add-br', tunnelBridge],

@@ -7,6 +7,7 @@ import type { Instance } from '../../api/generated/instance.ts';
 import { snapshots } from '../../api/generated/resources.ts';
 import type { Snapshot } from '../../api/generated/snapshot.ts';
 import { chooseName, nameSnapshotOf, shortNameOf } from '../../api/storage/snapshot-names.ts';
+import { latestNow } from '../../base/clock.ts';
 import { selectShownSnapshots, showInstance, showSnapshot } from '../../lxd/views/instance-view.ts';
 import { waitFor, waitUntil } from '../../runtime/wait-for.ts';
 import type { Body } from '../body.ts';
@@ -102,7 +103,7 @@ async function readDefaultExpiry(call: Call, instance: Instance): Promise<string
   const expiry = showInstance(instance, await readSurroundings(call, [instance])).expanded_config[
     'snapshots.expiry'
   ];
-  const endMs = expiry === undefined ? undefined : addDuration(call.clock.now(), expiry);
+  const endMs = expiry === undefined ? undefined : addDuration(latestNow(call.clock), expiry);
   return endMs === undefined ? undefined : formatTimestamp(endMs);
 }
 

@@ -2,7 +2,7 @@ import { X509Certificate } from 'node:crypto';
 import { apiError } from '../../api/api-error.ts';
 import type { RotationStep } from '../../api/cluster/authority.ts';
 import { formatTimestamp } from '../../api/formats/timestamp.ts';
-import { type Clock, earliestNow } from '../../base/clock.ts';
+import { type Clock, earliestNow, latestNow } from '../../base/clock.ts';
 import { createAuthority, type KeyedCertificate } from '../pki/certificates.ts';
 import { createPrivateKeyPem } from '../pki/keys.ts';
 import { isOpen, type CaRotation, type OpenRotation } from './rotation-record.ts';
@@ -23,7 +23,7 @@ export async function beginRotation(
   endsInSeconds: number | undefined,
   signal: AbortSignal,
 ): Promise<CaRotation> {
-  const endsAt = (seconds: number): string => formatTimestamp(deps.clock.now() + seconds * 1_000);
+  const endsAt = (seconds: number): string => formatTimestamp(latestNow(deps.clock) + seconds * 1_000);
   return change(
     deps,
     (stored) => {

@@ -11,7 +11,7 @@ import { editOwnStatus } from '../edit-own-status.ts';
 import type { OwnMember } from '../files/member-identity.ts';
 import { type ClockWitnesses, clockFileOf, recordTime } from './clock-witnesses.ts';
 import { findMajorityOffset, toleranceMs } from './judge-clock.ts';
-import { MemberClock } from './member-clock.ts';
+import type { MemberClock } from './member-clock.ts';
 
 export interface CheckClockDeps extends OwnMember {
   readonly clock: MemberClock;

@@ -1,16 +1,11 @@
-import { execFile } from 'node:child_process';
 import { mkdir, readFile } from 'node:fs/promises';
-import { uptime } from 'node:os';
 import { dirname, join } from 'node:path';
-import { promisify } from 'node:util';
 import type { Peer } from '../../consensus/membership/membership.ts';
 import type { Clock } from '../../base/clock.ts';
 import { asObject, parseJson } from '../../base/json-object.ts';
-import { tryMember } from '../client/post-to-member.ts';
 import type { DataDir } from '../files/data-dir.ts';
 import type { MemberIdentity } from '../files/member-identity.ts';
 import { writeFileAtomically } from '../files/write-file.ts';
-import { credentialsOf } from '../standing/ask-standing.ts';
 import { type ClockRecord, expectTime } from './judge-clock.ts';
 import { MemberClock } from './member-clock.ts';
 
@@ -26,32 +21,6 @@ export interface ClockWitnesses {
   readonly isSynchronized: () => Promise<boolean>;
   readonly readBoot: () => Promise<Omit<ClockRecord, 'timeMs'>>;
 }
-
-const limits = { connectMs: 1_000, replyMs: 2_000 };
-
-export const hostWitnesses: ClockWitnesses = {
-  // Every release dates each response, even a refusal, by its host's clock.
-  askPeer: async (peer, identity, signal) =>
-    (
-      await tryMember(
-        { address: peer.address, path: '/livez' },
-        credentialsOf(identity, [peer]),
-        limits,
-        signal,
-      )
-    ).dateMs,
-  isSynchronized: () =>
-    promisify(execFile)('timedatectl', ['show', '--property=NTPSynchronized', '--value'], {
-      timeout: 5_000,
-    }).then(
-      ({ stdout }) => stdout.trim() === 'yes',
-      () => false,
-    ),
-  readBoot: async () => ({
-    bootId: (await readFile('/proc/sys/kernel/random/boot_id', 'utf8')).trim(),
-    uptimeMs: Math.round(uptime() * 1_000),
-  }),
-};
 
 /** It is among the host agent's records, which every release removes in a reset. */
 export function clockFileOf({ root }: DataDir): string {

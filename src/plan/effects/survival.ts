@@ -3,6 +3,7 @@ import { findCondition } from '../../api/conditions.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import { instances } from '../../api/generated/resources.ts';
 import { survivableCondition } from '../../api/healing/survivable.ts';
+import { findRootDisk } from '../../api/instance/root-disk.ts';
 import type { Clock } from '../../base/clock.ts';
 import { gatherStandbyFacts } from '../../controllers/healing/standby.ts';
 import { listWorkloads, viewFailure } from '../../controllers/views/failure-view.ts';
@@ -10,7 +11,6 @@ import { findSharedPool } from '../../controllers/views/shared-storage.ts';
 import type { World } from '../../controllers/views/world.ts';
 import { planStandby } from '../../reconcilers/healing/standby.ts';
 import { evaluateSurvival } from '../../reconcilers/healing/survival.ts';
-import { findRootDisk } from '../../reconcilers/instance/devices.ts';
 import type { Scenario } from '../scenario.ts';
 import type { StoredInformer } from '../stored-informer.ts';
 

@@ -1,6 +1,7 @@
 import { resourceQuotas } from '../../api/builtin.ts';
 import { parseBytes } from '../../api/formats/quantity.ts';
 import { instances, storagePools, storageVolumes, trashItems } from '../../api/generated/resources.ts';
+import { findRootDisk } from '../../api/instance/root-disk.ts';
 import {
   type StorageQuota,
   chooseDrops,
@@ -8,9 +9,9 @@ import {
   minFreeShare,
   sumItemBytes,
 } from '../../api/storage/trash-drops.ts';
-import { findRootDisk, volumesOf } from '../../reconcilers/instance/devices.ts';
+import { volumesOf } from '../../reconcilers/instance/devices.ts';
 import { findPool, isVolume, type Disk, findPart } from '../disk-places.ts';
-import { type Scenario } from '../scenario.ts';
+import type { Scenario } from '../scenario.ts';
 import { expandIn } from './host-view.ts';
 /** Records the items that new disks push out. Only in a thick pool is it known in advance how much a new disk takes. */
 export function followTrashDrops(scenario: Scenario): void {

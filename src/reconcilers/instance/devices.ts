@@ -4,11 +4,6 @@ import { nicHwaddr } from '../../api/instance/device-names.ts';
 
 export type Devices = ReadonlyMap<string, InstanceDevice>;
 
-/** The disk that holds the root file system. */
-export function findRootDisk(devices: Devices): InstanceDevice['disk'] {
-  return [...devices.values()].find(({ type, disk }) => type === 'disk' && disk?.path === '/')?.disk;
-}
-
 /** Returns an error message if two disks have the same path, because one of them would be hidden or ignored. */
 export function describePathTwice(devices: Devices): string | undefined {
   const names = new Map<string, string>();

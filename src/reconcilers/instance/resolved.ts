@@ -8,6 +8,7 @@ import { listDenied, describeDenied, type HostAccess } from '../../api/instance/
 import { findUnmetRequirement } from '../../api/image/requirements.ts';
 import type { Image } from '../../api/generated/image.ts';
 import type { Instance } from '../../api/generated/instance.ts';
+import { findRootDisk } from '../../api/instance/root-disk.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
 import { describeWithheld } from '../../api/instance/withheld-profile.ts';
 import { defaultNamespace } from '../../api/names.ts';
@@ -20,14 +21,7 @@ import { describeNoRootPool } from '../../api/storage/describe-no-root-pool.ts';
 import type { Draft } from '../draft.ts';
 import { enumerate } from '../in-use.ts';
 import type { Outcome, Step } from '../step.ts';
-import {
-  findRootDisk,
-  networksOf,
-  poolsOf,
-  reservationsOf,
-  describePathTwice,
-  volumesOf,
-} from './devices.ts';
+import { networksOf, poolsOf, reservationsOf, describePathTwice, volumesOf } from './devices.ts';
 import { findTakenAddress, listHeldAddresses, type AddressHolders } from './taken-address.ts';
 import { describeUnserved } from '../../api/instance/machines.ts';
 

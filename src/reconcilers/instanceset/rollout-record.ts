@@ -11,12 +11,12 @@ import type {
 import type { Instance, InstanceSpec } from '../../api/generated/instance.ts';
 import type { Snapshot } from '../../api/generated/snapshot.ts';
 import { atRevision, buildReplica, readTemplateHash } from '../../api/instance/instance-set.ts';
+import { findRootDisk } from '../../api/instance/root-disk.ts';
 import { templateHashLabel } from '../../api/instance/set-marks.ts';
 import { exitAnnotation, hasExited } from '../../api/instance/should-run.ts';
 import { updateReplica } from '../../api/instance/update-replica.ts';
 import { withoutHistory } from '../../api/instance/without-history.ts';
 import { readDiskID } from '../../api/storage/disk-requests.ts';
-import { findRootDisk } from '../instance/devices.ts';
 import { hasLasted } from './pace.ts';
 import { isServing, withAnnotations } from './replica-state.ts';
 import type { Situation } from './rollout-step.ts';

@@ -15,10 +15,10 @@ import {
 import type { Snapshot } from '../../api/generated/snapshot.ts';
 import type { TrashItem } from '../../api/generated/trash-item.ts';
 import { expandPresent } from '../../api/instance/expand-instance.ts';
+import { findRootDisk } from '../../api/instance/root-disk.ts';
 import { restrictionName } from '../../api/names.ts';
 import { nameDiskOf } from '../../api/storage/disk-names.ts';
 import { findSource } from '../../api/storage/snapshot-source.ts';
-import { findRootDisk } from '../../reconcilers/instance/devices.ts';
 import { findObject, selectKind } from '../kinds.ts';
 import { listVolumeNames } from './adapt-spec.ts';
 import { listAffected } from './list-affected.ts';

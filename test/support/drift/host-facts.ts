@@ -64,6 +64,7 @@ export async function listHostFacts(cluster: TestCluster, pids: readonly number[
     ...links.flatMap(describeLink),
     // Last, because an instance may not get its interface back while another step fails.
     ...links
+      .filter(({ flags }) => flags.includes('UP'))
       .toSorted((a, b) => Number(a.linkinfo?.info_kind === 'veth') - Number(b.linkinfo?.info_kind === 'veth'))
       .map(({ ifname }): Fact => [`interface ${ifname}`, [`ip link delete dev ${ifname}`]]),
   ]);
@@ -80,7 +81,8 @@ function describeLink({
 }: Link): Fact[] {
   const properties: readonly (readonly [isSet: boolean, name: string, words: string])[] = [
     [flags.includes('UP'), 'up', 'down'],
-    [flags.includes('UP'), `mtu ${mtu}`, 'mtu 1300'],
+    // Open vSwitch keeps the MTU of its own interfaces.
+    [flags.includes('UP') && !/^(muster_tunnels|muster_wire|mo)/.test(ifname), `mtu ${mtu}`, 'mtu 1300'],
     [master !== undefined, `master ${master}`, 'nomaster'],
     [group !== 'default', `group ${group}`, 'group default'],
     [flags.includes('ALLMULTI') && master === undefined, 'allmulticast', 'allmulticast off'],

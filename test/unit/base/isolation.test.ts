@@ -24,6 +24,7 @@ const exempt = {
     'hostagent/exec/spawn-helper.ts',
     'hostagent/instance/qemu/connect-in.ts',
     'hostagent/member/find-own-ip.ts',
+    'hostagent/network/probe-tunnel.ts',
     'membership/files/lock.ts',
     'runtime/api-connection.ts',
     'runtime/run-remote.ts',

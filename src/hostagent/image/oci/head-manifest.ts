@@ -45,7 +45,7 @@ export async function headManifest(
   answer.body.destroy();
   const issuer = findTokenUrl(answer.headers['www-authenticate'] ?? '');
   if (issuer !== undefined) {
-    const { token } = asObject(await json((await send(issuer, 'GET', {})).body));
+    const { access_token: other, token = other } = asObject(await json((await send(issuer, 'GET', {})).body));
     answer = await send(manifest, 'HEAD', { accept, authorization: `Bearer ${asText(token)}` });
     answer.body.destroy();
   }

@@ -24,7 +24,7 @@ interface Run {
   cgroups?: readonly string[];
   /** The device number of the lxcfs that the container has mounted. */
   lxcfs?: string | undefined;
-  oom: { readonly count: number; readonly hostCount: number; readonly atMs: number };
+  oom: { readonly sum: number; readonly count: number; readonly hostCount: number; readonly atMs: number };
   troubles?: readonly Trouble[];
   hasOutage?: boolean;
 }
@@ -53,7 +53,7 @@ export class HealthMonitor {
     }
     const known = this.#runs.get(name);
     const run: Run =
-      known?.pid === pid ? known : { pid, spec, oom: { count: 0, hostCount: 0, atMs: -Infinity } };
+      known?.pid === pid ? known : { pid, spec, oom: { sum: 0, count: 0, hostCount: 0, atMs: -Infinity } };
     run.spec = spec;
     this.#runs.set(name, run);
     return run.troubles;
@@ -106,11 +106,15 @@ export class HealthMonitor {
       run.lxcfs = run.spec.machine === undefined ? listLxcfsDevices(run.pid)[0] : undefined;
     }
     if (run.oom.hostCount !== host.oomKills) {
-      const count = countOomKills(run.cgroups);
-      run.oom =
-        count > run.oom.count
-          ? { count, hostCount: host.oomKills, atMs: clock.monotonicMs() }
-          : { ...run.oom, hostCount: host.oomKills };
+      // On cgroup v1, the sum falls when the guest removes a cgroup.
+      const sum = countOomKills(run.cgroups);
+      const added = Math.max(0, sum - run.oom.sum);
+      run.oom = {
+        sum,
+        count: run.oom.count + added,
+        hostCount: host.oomKills,
+        atMs: added > 0 ? clock.monotonicMs() : run.oom.atMs,
+      };
     }
     const before = run.troubles;
     run.troubles = listTroubles(

@@ -194,8 +194,13 @@ async function apply(
   step: NetworkStep,
   signal: AbortSignal,
 ): Promise<void> {
-  if (step.action === 'putPiece' || step.action === 'removePiece')
-    await keptStateOf(tools.commands).suspend(tools.directory);
+  if (step.action === 'putPiece' || step.action === 'removePiece') {
+    const kept = keptStateOf(tools.commands);
+    // For an unchanged network, the step is a repair, which an audit must see first in order to report it.
+    if (kept.has(tools.directory, JSON.stringify(network)))
+      await Promise.allSettled([kept.audit([tools.directory], signal)]);
+    else await kept.suspend(tools.directory);
+  }
   switch (step.action) {
     case 'putPiece':
       await putPiece(tools, step.network, step.piece, signal);
@@ -232,7 +237,7 @@ async function putPiece(
       return;
     case pieceIds.firewall:
     case pieceIds.trunk:
-      await loadRules(commands, piece.text, signal);
+      await keptTablesOf(commands).replace(piece.text, signal);
       return;
     case pieceIds.forwardIpv4:
       await enableForwarding(commands, 'ipv4', signal);

@@ -126,6 +126,9 @@ class OvnPorts {
       if (port === undefined) continue;
       const end = links.get(port.end);
       const isOut = port.end === id ? end !== undefined && end.master === undefined : end === undefined;
+      // The switch does not recreate an interface of its own that was deleted.
+      if (isOut && end === undefined)
+        await (await this.#openSwitch(signal)).change([['--if-exists', 'del-port', port.end]], signal);
       if (isOut) await this.#add(id, port, signal);
       const isWhole = end?.flags.includes('UP') === true && tables.get(`netdev muster.${id}`) === port.digest;
       if (isWhole || !links.has(id)) continue;

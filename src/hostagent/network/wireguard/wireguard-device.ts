@@ -64,8 +64,8 @@ export class WireGuardDevice {
       link?.flags.includes('UP') === true &&
       link.addr_info?.some(({ local }) => local === spec.address) === true;
     if (!hasConfig || !isWhole || link.mtu !== spec.mtu) {
-      await kept.suspend(name);
-      await this.#setUp({ ...spec, config }, alias, link, signal);
+      await kept.auditAndSuspend(name, signal);
+      await this.#setUp({ ...spec, config }, alias, await this.#findLink(signal), signal);
       if (isSetUp && !hasConfig) kept.listener?.onRepaired(owner, [`the peers of ${name}`]);
     }
     const address = `${spec.address}/20`;

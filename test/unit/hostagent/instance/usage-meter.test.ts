@@ -6,7 +6,10 @@ import { FakeClock } from '../../../support/fake-clock.ts';
 const rest = { memoryBytes: 5, processCount: 1, disk: { readBytes: 0, writtenBytes: 0 }, interfaces: {} };
 
 const space = { usedBytes: 1, availableBytes: 2, sizeBytes: 3 };
-const runsWith = { rootfs: '/pool/instances/web/rootfs' } as InstanceSpec; // all that is read of it
+const runsWith = {
+  rootfs: '/pool/instances/web/rootfs',
+  devices: [] as InstanceSpec['devices'],
+} as InstanceSpec; // all that is read of it
 
 describe('hostagent/instance/usage-meter', () => {
   /** One instance that takes half a CPU since the clock stood at 0, one that is off, and one that cannot be read. */

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import type { InstanceDevice } from '../../../../src/api/generated/instance.ts';
-import { findRootDisk, networksOf, poolsOf } from '../../../../src/reconcilers/instance/devices.ts';
+import { findRootDisk } from '../../../../src/api/instance/root-disk.ts';
+import { networksOf, poolsOf } from '../../../../src/reconcilers/instance/devices.ts';
 
 const disk = (pool?: string): InstanceDevice => ({ type: 'disk', disk: { path: '/', pool } });
 const nic = (network: string): InstanceDevice => ({ type: 'nic', nic: { network } });

@@ -200,7 +200,7 @@ export class BridgePolicies {
     const commands = this.#commands;
     const present = parseContents(await commands.run({ program: 'nft', args: listContents }, signal), bridge);
     const text = buildScript(bridge, tables, present);
-    await keptTablesOf(commands).load(text, signal, buildReplacement(bridge, tables));
+    await keptTablesOf(commands).replace(text, signal, buildReplacement(bridge, tables));
     if (!text.includes('delete table bridge ')) return;
     await keptStateOf(commands).release(this.#path);
     await hideBridged(commands, bridge, signal);
