@@ -2,10 +2,12 @@ import { apiError } from '../api/api-error.ts';
 import { withoutVolumes } from '../api/capture/consistency.ts';
 import { findMissingPart } from '../api/capture/with-volumes.ts';
 import { carryMarks } from '../api/carry-marks.ts';
-import { isTrue } from '../api/conditions.ts';
+import { isTrue, findCondition } from '../api/conditions.ts';
 import { diskEntry, maxIndexBytes, snapshotEntry, type ExportIndex } from '../api/formats/export-index.ts';
+import type { Instance } from '../api/generated/instance.ts';
 import { instances, snapshots, storageVolumes } from '../api/generated/resources.ts';
 import type { Snapshot, SnapshotOf } from '../api/generated/snapshot.ts';
+import { unacceptedAnnotation } from '../api/instance/awaited-grant.ts';
 import { explainNotCreated } from '../api/storage/new-volume.ts';
 import { exportedAnnotation } from '../api/storage/snapshot-content.ts';
 import { selectSnapshots, shortNameOf, isLxdBackup } from '../api/storage/snapshot-names.ts';
@@ -16,6 +18,7 @@ import { tarEnd } from '../base/tar/header.ts';
 import { removeTemporary, takeTemporary } from '../restore/apply/take-temporary.ts';
 import { read, type Client } from '../restore/client.ts';
 import { startJob } from '../restore/restore-job.ts';
+import { mergeDiff } from '../runtime/commit.ts';
 import { outlastElection } from '../runtime/outlast-election.ts';
 import { exportDisk } from './export-disk.ts';
 import { exportVolumes } from './export-volumes.ts';
@@ -87,14 +90,7 @@ export async function* exportArchive(
 async function readSubject(client: Client, of: SnapshotOf, at: Snapshot | undefined): Promise<Subject> {
   const { kind, name } = of;
   const instance = kind === 'Instance' ? await read(client, instances, name) : undefined;
-  if (instance?.status?.imageDigest !== undefined)
-    return {
-      instance: {
-        name,
-        spec: ((at && withSettingsOf(instance, at)) ?? instance).spec,
-        ...carryMarks(instance.metadata),
-      },
-    };
+  if (instance?.status?.imageDigest !== undefined) return describeInstance(instance, at);
   if (instance !== undefined)
     throw apiError('Conflict', `${name} has no disk yet; "muster info ${name}" shows what it is waiting for`);
   const volume = kind === 'Instance' ? undefined : await read(client, storageVolumes, name);
@@ -103,6 +99,26 @@ async function readSubject(client: Client, of: SnapshotOf, at: Snapshot | undefi
   if (problem !== undefined) throw apiError('Conflict', problem);
   return {
     volume: { name: volume.spec.volumeName ?? name, spec: volume.spec, ...carryMarks(volume.metadata) },
+  };
+}
+
+/** Settings that the cluster has not accepted may be a tenant's request for host access, which an import must not grant. */
+function describeInstance(instance: Instance, at: Snapshot | undefined): Subject {
+  const { metadata, status } = instance;
+  const { spec } = (at && withSettingsOf(instance, at)) ?? instance;
+  const verdict = findCondition(status, 'Resolved');
+  const isAccepted =
+    verdict?.status === 'True' &&
+    verdict.observedGeneration === metadata.generation &&
+    mergeDiff(instance.spec, spec) === undefined;
+  const { labels, annotations } = carryMarks(metadata);
+  return {
+    instance: {
+      name: metadata.name,
+      spec,
+      labels,
+      annotations: { ...annotations, ...(!isAccepted && { [unacceptedAnnotation]: 'true' }) },
+    },
   };
 }
 

@@ -35,7 +35,7 @@ const names: Readonly<Record<MarkGuard, readonly string[]>> = {
     // These marks have no more effect than a change of the same object's spec.
     ...['carried', 'cloud-init-id', 'compose-network', 'exported', 'force-stop', 'ignore-autostart'],
     ...['ignore-exit', 'lxd-client', 'paused-for-network', 'restarted-at', 'restored-from', 'retry-rollout'],
-    ...['awaits-grant', 'rollout', 'surge', 'sync-request', 'taken-at'],
+    ...['awaits-grant', 'rollout', 'surge', 'sync-request', 'taken-at', 'unaccepted'],
     // These marks are only displayed.
     ...['contact', 'description', 'lxd-image', 'lxd-spellings', 'schedule-before-restore'],
   ],

@@ -18,3 +18,6 @@ export function isGrantAwaited(
     nowMs - Date.parse(metadata.creationTimestamp ?? '') < grantWaitMs
   );
 }
+
+/** Marks an export, and the instance that is imported from it, whose settings were not accepted where it was exported. */
+export const unacceptedAnnotation = 'muster.dev/unaccepted';

@@ -34,11 +34,20 @@ export const admitSharing: AdmissionRule = (request, deps) => {
   if (kind.prefix === namespacePrefix) checkSwitch(request, deps, before, after);
   if (kind.prefix !== imagePrefix && kind.prefix !== profilePrefix) return undefined;
   if (kind.prefix === profilePrefix && place.namespace === defaultNamespace) checkOriginal(request, deps);
-  if (originalOf(after) === undefined) return undefined;
-  if (before !== undefined && originalOf(before) === originalOf(after)) {
-    if (isDeepStrictEqual(request.stored?.['spec'], object['spec'])) return undefined;
-    throw forbiddenWrite(kind, place.name, 'it is a shared copy; change its original in namespace default');
+  // The stored object decides what is a copy, because the user controls the new one's annotations.
+  const original = before && originalOf(before);
+  if (original !== undefined) {
+    if (!isDeepStrictEqual(request.stored?.['spec'], object['spec']))
+      throw forbiddenWrite(kind, place.name, 'it is a shared copy; change its original in namespace default');
+    if (originalOf(after) !== original)
+      throw forbiddenWrite(
+        kind,
+        place.name,
+        `it is a shared copy, whose ${copyOfAnnotation} cannot be changed or removed`,
+      );
+    return undefined;
   }
+  if (originalOf(after) === undefined) return undefined;
   // Drop the copy annotation from a reapplied or restored copy. A shared profile keeps it, or it would hide its original.
   const isNewProfile = kind.prefix === profilePrefix && before === undefined;
   if (

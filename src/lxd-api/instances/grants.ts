@@ -9,7 +9,7 @@ import type { Instance } from '../../api/generated/instance.ts';
 import type { Network } from '../../api/generated/network.ts';
 import type { Profile } from '../../api/generated/profile.ts';
 import { clusters, instances, networks, profiles } from '../../api/generated/resources.ts';
-import type { Denial, HostGrant } from '../../api/instance/host-access.ts';
+import { type Denial, type HostGrant, describeDenied } from '../../api/instance/host-access.ts';
 import { clusterName, defaultNamespace, mastersGroup } from '../../api/names.ts';
 import {
   isMet,
@@ -30,6 +30,7 @@ import {
   listUngranted,
   withEntries,
 } from '../../api/instance/automatic-grants.ts';
+import { LxdError } from '../reply.ts';
 
 type Change = readonly [before: Instance | undefined, after: Instance];
 
@@ -51,7 +52,7 @@ export async function grantNew(
   profile?: readonly [Profile, Profile],
 ): Promise<void> {
   if (!isGranting(call, call.namespace)) return;
-  const stored = await listObjects(call, profiles);
+  const stored = await listShownProfiles(call);
   const [formerly = stored, known = stored] = profile?.map((one) => [one, ...stored]) ?? [];
   await addGrants(call, (cluster) =>
     changes.map(([before, after]) => {
@@ -64,6 +65,23 @@ export async function grantNew(
     for (const need of listRouteNeeds(after, known))
       if (!old.some((one) => isDeepStrictEqual(one, need))) await grantRoute(call, after, need);
   }
+}
+
+/** In a project that shares profiles, an administrator sees the originals. A tenant may have written one of the same name. */
+async function listShownProfiles(call: Call): Promise<readonly Profile[]> {
+  const isShared = isSharing(await findObject(call, namespaces, call.namespace), 'profiles');
+  return listObjects(isShared ? { ...call, namespace: defaultNamespace } : call, profiles);
+}
+
+/** The target of a copy takes the settings for an administrator's own request, and may grant them. */
+export async function requireGranted(call: Call, instance: Instance): Promise<void> {
+  if (!call.caller.groups.includes(mastersGroup)) return;
+  const denied = listUngranted(
+    await getObject(call, clusters, clusterName),
+    instance,
+    await listObjects(call, profiles),
+  );
+  if (denied.length > 0) throw new LxdError(403, describeDenied(denied, instance.metadata));
 }
 
 /** Also grants to the instances of the projects that share the profile. */
@@ -90,7 +108,7 @@ export async function grantLike(call: Call, original: Instance, copy: Instance):
   if (!isGranting(call, namespace)) return;
   const [here = [], there = []] = await Promise.all(
     [original.metadata.namespace ?? '', namespace].map((one) =>
-      listObjects({ ...call, namespace: one }, profiles),
+      listShownProfiles({ ...call, namespace: one }),
     ),
   );
   await addGrants(call, (cluster) => {

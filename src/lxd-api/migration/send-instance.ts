@@ -5,6 +5,7 @@ import { formatRsyncQuery } from '../../api/instance/incoming.ts';
 import { referToTarget } from '../../api/operation.ts';
 import { resourcePath } from '../../api/resource.ts';
 import { exportedAnnotation } from '../../api/storage/snapshot-content.ts';
+import { withSettingsOf } from '../../api/storage/snapshot-settings.ts';
 import type { Values } from '../../lxd/lxd-objects.ts';
 import { showSnapshot, showStatus } from '../../lxd/views/instance-view.ts';
 import { removeTemporary, takeTemporary } from '../../restore/apply/take-temporary.ts';
@@ -13,6 +14,7 @@ import { withQuery } from '../../runtime/request.ts';
 import type { Body } from '../body.ts';
 import type { Call } from '../call.ts';
 import { resourcesOf } from '../instances/follow.ts';
+import { requireGranted } from '../instances/grants.ts';
 import { readSurroundings } from '../instances/read-surroundings.ts';
 import { formatJson, type Reply } from '../reply.ts';
 import { subresourcePath } from '../streams/subresource.ts';
@@ -29,6 +31,7 @@ export async function sendInstance(
   { all = [], only }: { readonly all?: readonly Snapshot[]; readonly only?: Snapshot },
 ): Promise<Reply> {
   requireCopyable(instance, body, Boolean(body.json['target']));
+  await requireGranted(call, (only && withSettingsOf(instance, only)) ?? instance);
   const around = await readSurroundings(call, [instance]);
   const sent = all.filter(
     ({ metadata, status }) => status?.takenAt && metadata.annotations?.[exportedAnnotation] === undefined,

@@ -3,6 +3,7 @@ import { Readable } from 'node:stream';
 import { createGunzip } from 'node:zlib';
 import type { ImportStatus } from '../../api/formats/export-index.ts';
 import { instances } from '../../api/generated/resources.ts';
+import { unacceptedAnnotation } from '../../api/instance/awaited-grant.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
 import { resourcePath, type Resource } from '../../api/resource.ts';
 import { describeError } from '../../base/describe-error.ts';
@@ -56,7 +57,11 @@ export async function importArchive<T extends KubernetesObject>(
       async run(lasting) {
         const made =
           resource.kind === instances.kind ? await findObject(lasting, instances, first.name) : undefined;
-        if (made !== undefined && made.metadata.uid === first.uid)
+        if (
+          made !== undefined &&
+          made.metadata.uid === first.uid &&
+          made.metadata.annotations?.[unacceptedAnnotation] === undefined
+        )
           await grantNew(lasting, [[undefined, made]]);
         let last = first;
         for await (const status of statuses) last = status;

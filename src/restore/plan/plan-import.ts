@@ -13,6 +13,7 @@ import type { InstanceSpec } from '../../api/generated/instance.ts';
 import { instances, snapshots, storageVolumes, storagePools } from '../../api/generated/resources.ts';
 import type { Snapshot, SnapshotOf } from '../../api/generated/snapshot.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
+import { unacceptedAnnotation } from '../../api/instance/awaited-grant.ts';
 import { withoutHistory } from '../../api/instance/without-history.ts';
 import { buildNewVolume } from '../../api/storage/new-volume.ts';
 import { systemClock } from '../../base/clock.ts';
@@ -118,7 +119,10 @@ async function draftInstance(
     : await withFreeAddresses(client, specForImport(instance.spec, 'import'));
   const placement = target === undefined ? spec.placement : { member: target };
   const { apiVersion, kind } = instances;
-  const metadata = { name, namespace: client.namespace, ...carryMarks(instance) };
+  const { labels, annotations } = carryMarks(instance);
+  const doubt =
+    instance.annotations?.[unacceptedAnnotation] === undefined ? {} : { [unacceptedAnnotation]: 'true' };
+  const metadata = { name, namespace: client.namespace, labels, annotations: { ...annotations, ...doubt } };
   const subject = {
     apiVersion,
     kind,

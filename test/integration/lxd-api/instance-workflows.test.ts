@@ -1,5 +1,11 @@
 import assert from 'node:assert/strict';
-import { clusters, instances, operations, snapshots } from '../../../src/api/generated/resources.ts';
+import {
+  clusters,
+  instances,
+  operations,
+  snapshots,
+  profiles,
+} from '../../../src/api/generated/resources.ts';
 import type { InstanceView } from '../../../src/lxd/views/instance-view.ts';
 import { useLxc } from '../../support/lxc/use-lxc.ts';
 
@@ -225,6 +231,20 @@ describe('lxd-api: names, snapshots, moves and grants with the real lxc', functi
     await fails('lxc info g6', /not found/);
   });
 
+  it('grants nothing to an import of an instance whose request was refused', async () => {
+    await patchCluster({ lxdAPI: { grantIn: ['*'] } });
+    await run('lxc init box asks');
+    await member().api.mergePatch(
+      instances,
+      { namespace: 'default', name: 'asks' },
+      { spec: { security: { nesting: true } } },
+      {},
+      signal,
+    );
+    await run('lxc export -q asks asks.tar.gz && lxc delete asks');
+    await fails('lxc import -q asks.tar.gz', /muster cluster grant/);
+  });
+
   it('grants a change of a profile to the instances of the projects that share it', async () => {
     await patchCluster({ lxdAPI: { grantIn: ['*'] } });
     await run(
@@ -235,6 +255,28 @@ describe('lxd-api: names, snapshots, moves and grants with the real lxc', functi
     );
     await run('lxc start n1 --project near');
     assert.deepEqual((await listGrants()).at(-1), { instances: ['near/n1'], nesting: true });
+  });
+
+  it('keeps a shared profile a copy, and grants nothing for a profile that hides its original', async () => {
+    const { api } = member();
+    const unmarked = { metadata: { annotations: { 'muster.dev/copy-of': null } } };
+    await assert.rejects(
+      api.mergePatch(profiles, { namespace: 'near', name: 'deep' }, unmarked, {}, signal),
+      /shared copy/,
+    );
+    const { apiVersion, kind } = profiles;
+    await api.create(
+      profiles,
+      {
+        apiVersion,
+        kind,
+        metadata: { namespace: 'near', name: 'plain' },
+        spec: { security: { privileged: true } },
+      },
+      signal,
+    );
+    await run('lxc profile create plain');
+    await fails('lxc init box n2 -p default -p plain --project near', /muster cluster grant/);
   });
 
   it('moves a grant with its instance, and gives none to an instance that has the new name', async () => {
