@@ -76,6 +76,9 @@ static int print_network_change(const struct nlmsghdr *message, void *unused)
 	case RTM_NEWLINK:
 	case RTM_DELLINK:
 		printf("link %s\n", find_string(message, sizeof(struct ifinfomsg), IFLA_IFNAME));
+		/* The message does not have the former name of a bridge or a tunnel that was renamed. */
+		if (strncmp(find_string(message, sizeof(struct ifinfomsg), IFLA_IFALIAS), "muster", strlen("muster")) == 0)
+			puts("link all");
 		break;
 	case RTM_NEWADDR:
 	case RTM_DELADDR:

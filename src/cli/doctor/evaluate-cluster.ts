@@ -1,5 +1,5 @@
 import { rotationCondition, memberRotationCondition } from '../../api/cluster/authority.ts';
-import { findCondition, type Conditioned, clockCondition } from '../../api/conditions.ts';
+import { findCondition, type Conditioned, clockCondition, degradedCondition } from '../../api/conditions.ts';
 import type { BackupSchedule } from '../../api/generated/backup-schedule.ts';
 import type { CephCluster } from '../../api/generated/ceph-cluster.ts';
 import type { CephDisk } from '../../api/generated/ceph-disk.ts';
@@ -236,8 +236,9 @@ function evaluateObjects(
     ];
   const notReady = [...objects, ...sets].flatMap((object) => {
     const ready = findCondition(object.status, 'Ready');
+    const trouble = findCondition(object.status, degradedCondition)?.message ?? [];
     if (ready?.status !== 'True' && object.kind !== 'InstanceSet')
-      return { object, message: ready?.message ?? 'it has no status' };
+      return { object, message: [ready?.message ?? 'it has no status', trouble].flat().join('; ') };
     const isNew =
       isProblem(object, systemClock.now()) && !named.has(`${object.kind} ${keyOf(object)}`.toLowerCase());
     return isNew ? { object, message: standingOf(object).reason ?? '' } : [];

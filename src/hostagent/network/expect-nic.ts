@@ -17,6 +17,7 @@ import {
 } from '../drift/expectation.ts';
 import type { Route } from '../drift/host-state.ts';
 import { expectUnaddressed } from '../ovn/host-network.ts';
+import { expectOwnBridge } from './bridge/expect-own-bridge.ts';
 import type { NetworkDriver, NetworkHost } from './driver.ts';
 import { expectForwarding } from './forwarding.ts';
 import type { Link } from './list-links.ts';
@@ -127,7 +128,7 @@ function expectBridgePort(nic: AttachedNic): ExpectationGroup {
   ];
   const connect = steps.map((words) => `ip link set dev ${id} ${words}`).join(' && ');
   return [
-    expectLink(bridge),
+    expectOwnBridge(bridge),
     ...(mtu === undefined ? [] : [expectMtu(id, mtu)]),
     ...withConnect(nic, connect, expectPort(id, bridge, isIsolated)),
   ];

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { globSync, readFileSync } from 'node:fs';
 import { basename } from 'node:path';
-import { findProcessesIn } from '../../../scripts/lab/processes.ts';
+import { findProcessesIn, findProcessesOf } from '../../../scripts/lab/processes.ts';
 import type { Link } from '../../../src/hostagent/network/list-links.ts';
 import type { TestCluster } from '../cluster.ts';
 
@@ -171,7 +171,12 @@ function describePoolMounts({ lab }: TestCluster): Fact[] {
 /** The daemons that outlive musterd, apart from the instances' own supervisors. */
 async function describeProcesses(cluster: TestCluster): Promise<Fact[]> {
   const member = cluster.lab.member(1);
-  const pids = (await findProcessesIn(member.namespace)).map(({ pid }) => pid);
+  // A proxy runs in its instance's network namespace.
+  const found = [
+    ...(await findProcessesIn(member.namespace)),
+    ...(await findProcessesOf(`${member.dataDirectory}/instances`)),
+  ];
+  const pids = [...new Set(found.map(({ pid }) => pid))];
   const all = (await runOnHost(cluster, `ps -ww -o pid=,ppid=,args= -p ${pids.join()}`)).match(/.+/g) ?? [];
   // A monitor of Open vSwitch only stands between its daemon and init.
   const lines = all.filter((line) => !line.includes('monitoring pid'));

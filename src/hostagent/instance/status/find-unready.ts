@@ -68,7 +68,7 @@ export async function findUnready(
   if (command === undefined || ask({ subject: 'readiness', command }) === 0) return undefined;
   return {
     reason: 'NotReady',
-    message: `${command[0] ?? ''} has not exited with 0 yet; "muster log --probes" shows its output`,
+    message: `${command[0] ?? ''} has not exited with 0 yet; see muster log ${pass.stored.metadata.name} --probes`,
   };
 }
 

@@ -14,7 +14,7 @@ import {
 import { expectForwarding } from '../forwarding.ts';
 import type { Link } from '../list-links.ts';
 import type { NetworkSpec, SubnetSpec, TunnelSpec } from '../driver.ts';
-import { linkAlias } from './bridge-output.ts';
+import { expectOwnBridge } from './expect-own-bridge.ts';
 import { describeLink, findLink, linkOf } from './link.ts';
 import { findTunnels, floodHwaddr, renderTunnels, tunnelPiece } from './tunnels.ts';
 
@@ -39,11 +39,7 @@ export function expectBridge(network: NetworkSpec): readonly ExpectationGroup[] 
   };
   return [
     [
-      expectLink(name),
-      {
-        ...expectOfLink(name, 'owner', ({ ifalias }) => ifalias === linkAlias(network.uid)),
-        isRequired: true,
-      },
+      expectOwnBridge(name),
       settings,
       expectSysctl(name, 'ipv6', 'accept_ra', 0),
       ...[ipv4, ipv6].flatMap((subnet) => (subnet === undefined ? [] : expectSubnetRoute(name, subnet))),

@@ -110,7 +110,7 @@ function flagsOf(address: string): string {
 function foreign({ name, interface: networkInterface }: NetworkRef): HostError {
   return new HostError(
     'InUse',
-    `setting up network ${name}: the host already has an interface ${networkInterface}; choose another network name`,
+    `setting up network ${name}: the host already has an interface ${networkInterface}; choose another network name, or delete that interface`,
   );
 }
 

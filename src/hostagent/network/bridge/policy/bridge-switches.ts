@@ -1,12 +1,8 @@
-import {
-  type Expectation,
-  type ExpectationGroup,
-  expectLink,
-  expectOfLink,
-} from '../../../drift/expectation.ts';
+import { type Expectation, type ExpectationGroup, expectOfLink } from '../../../drift/expectation.ts';
 import type { Command, CommandRunner } from '../../../exec/command.ts';
 import { HostError, isHostError } from '../../../exec/host-error.ts';
 import { loadModule } from '../../../exec/load-module.ts';
+import { expectOwnBridge } from '../expect-own-bridge.ts';
 
 // Once loaded, br_netfilter filters all bridges of the host by default, including those that Muster does not manage.
 const spareOthersScript =
@@ -73,7 +69,7 @@ export function expectSwitches(
     isMet: async (state) => (await state.links()).get(port)?.linkinfo?.info_slave_data?.['hairpin'] !== false,
     fix: `ip link set dev ${port} type bridge_slave hairpin on`,
   }));
-  return [isFiltered ? [expectLink(bridge), ...filtering] : [], ports];
+  return [isFiltered ? [expectOwnBridge(bridge), ...filtering] : [], ports];
 }
 
 /**
