@@ -56,11 +56,24 @@ spec:
               description: Standard object metadata.
               type: object
             spec:
-              description: What was erased. Cannot be changed.
+              description: What was erased. Cannot be changed, except that member follows a rename.
               type: object
               required: [of, reason, erasedAt, expiresAt, pool, disk, manifest]
               x-kubernetes-validations:
-                - rule: self == oldSelf
+                - rule: >-
+                    self.of == oldSelf.of &&
+                    self.reason == oldSelf.reason &&
+                    self.erasedAt == oldSelf.erasedAt &&
+                    self.expiresAt == oldSelf.expiresAt &&
+                    self.pool == oldSelf.pool &&
+                    self.disk == oldSelf.disk &&
+                    self.manifest == oldSelf.manifest &&
+                    self.?erasedBy == oldSelf.?erasedBy &&
+                    self.?inUseSince == oldSelf.?inUseSince &&
+                    self.?group == oldSelf.?group &&
+                    self.?sizeBytes == oldSelf.?sizeBytes &&
+                    self.?snapshots == oldSelf.?snapshots &&
+                    has(self.member) == has(oldSelf.member)
                   message: cannot be changed
               properties:
                 of:

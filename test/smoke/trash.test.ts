@@ -214,6 +214,15 @@ describe('smoke: the trash of a new cluster', function () {
     await assert.rejects(cluster().apply(forged), /only members create trash items/);
   });
 
+  it('keeps the items of a member that is renamed', async () => {
+    await muster('launch busybox moved');
+    await shell('moved', 'echo kept >/mark');
+    await muster('delete --force moved');
+    await muster('cluster rename n1 oak');
+    await muster('trash restore --instance moved');
+    await untilReads('moved', '/mark', 'kept\n');
+  });
+
   it('leaves nothing in the pool after a purge', async () => {
     const names = (await cluster().list(instances)).map(({ metadata }) => metadata.name);
     const { code, stderr } = await tryMuster(cluster(), ['delete', '--force', '--purge', ...names]);

@@ -13,7 +13,7 @@ export interface TrashItem {
   status?: TrashItemStatus | undefined;
 }
 /**
- * What was erased. Cannot be changed.
+ * What was erased. Cannot be changed, except that member follows a rename.
  */
 export interface TrashItemSpec {
   of: TrashItemOf;

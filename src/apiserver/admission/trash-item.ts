@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from 'node:util';
 import { instances, storagePools, storageVolumes, trashItems } from '../../api/generated/resources.ts';
 import type { TrashItem } from '../../api/generated/trash-item.ts';
 import { controllersGroup, membersGroup, systemNamespace } from '../../api/names.ts';
@@ -10,7 +11,11 @@ import { viewStore, type StoreView } from './store-view.ts';
 export const admitTrashItem: AdmissionRule = (request, { store }) => {
   const { kind, place, user, operation } = request;
   if (kind.prefix !== prefixOf(trashItems) || user.groups.includes(controllersGroup)) return undefined;
-  // The spec is immutable, and `admitReports` guards the status and the finalizer.
+  const { object, stored } = request;
+  // The schema leaves spec.member open for the rename of a member.
+  if (object !== undefined && stored !== undefined && !isDeepStrictEqual(object['spec'], stored['spec']))
+    throw forbiddenWrite(kind, place.name, 'its spec cannot be changed');
+  // `admitReports` guards the status and the finalizer.
   const problem = user.groups.includes(membersGroup)
     ? findMemberProblem(request, viewStore(store))
     : operation === 'create'

@@ -15,6 +15,7 @@ import {
   snapshots,
   storagePools,
   storageVolumes,
+  trashItems,
 } from '../../api/generated/resources.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
 import { systemNamespace } from '../../api/names.ts';
@@ -47,6 +48,7 @@ const places: readonly (readonly [Resource<KubernetesObject>, ...string[]])[] = 
   [cephClusters, 'status.keeper', 'status.monitors.[].member'],
   [cephDisks, 'spec.member'],
   [snapshots, 'status.member'],
+  [trashItems, 'spec.member'],
   [
     storageVolumes,
     'spec.member',

@@ -11,6 +11,7 @@ const build = (kind: string, fields: object) => ({
 
 describe('renameMemberIn', () => {
   const cases = [
+    { kind: 'TrashItem', given: { spec: { member: 'n1' } }, want: { spec: { member: 'west-1' } } },
     {
       kind: 'Instance',
       given: {
