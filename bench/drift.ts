@@ -1,4 +1,4 @@
-// `npm run bench:drift`: how soon a member repairs what another program has changed [--samples 5] [--instances 20] [--idle-seconds 300] [--out FILE].
+// `npm run bench:drift`: how soon a member repairs what another program has changed [--samples 3] [--instances 20] [--idle-seconds 200] [--out FILE].
 import { writeFile } from 'node:fs/promises';
 import { availableParallelism, loadavg } from 'node:os';
 import { setTimeout as delay } from 'node:timers/promises';
@@ -14,9 +14,9 @@ import { formatMarkdownTable } from './kit/markdown-table.ts';
 import { findPrograms, sampleProcesses } from './kit/sample-processes.ts';
 
 const flags = readFlags({
-  samples: { type: 'string', default: '5' },
+  samples: { type: 'string', default: '3' },
   instances: { type: 'string', default: '20' },
-  'idle-seconds': { type: 'string', default: '300' },
+  'idle-seconds': { type: 'string', default: '200' },
   out: { type: 'string', default: 'docs/benchmarks/drift.md' },
 });
 const giveUpSeconds = 10;
