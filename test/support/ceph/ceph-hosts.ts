@@ -115,18 +115,10 @@ export function useCephHosts(driverName: 'ceph' | 'cephfs', name: string = drive
   function describeCut(): PowerCutWorld {
     const world = describePool('power')();
     async function cutPower() {
-      await killClients(world.test.dataDir);
       // The metadata server would wait a minute for the lost clients, which is less than a host needs to boot.
-      if (driverName === 'cephfs')
-        await runCommand('ceph', [
-          '--conf',
-          open().ceph.configFile,
-          'tell',
-          'mds.0',
-          'client',
-          'evict',
-          'auth_name=muster-files',
-        ]);
+      const impatient = ['config', 'set', 'mds', 'mds_cap_revoke_eviction_timeout', '2'];
+      if (driverName === 'cephfs') await runCommand('ceph', ['--conf', open().ceph.configFile, ...impatient]);
+      await killClients(world.test.dataDir);
     }
     return { ...world, commands: open().commands, cutPower };
   }
