@@ -21,7 +21,13 @@ const ten = Array.from({ length: 10 }, (_, index) => `ten-${index}`);
 
 describe('cluster: first light', function () {
   this.timeout(clusterTimeoutMs);
-  const open = useTestCluster({ name: 'first', subnet: 11, members: 3, prepare: applyImage });
+  const open = useTestCluster({
+    name: 'first',
+    subnet: 11,
+    members: 3,
+    hasTrash: false,
+    prepare: applyImage,
+  });
   const hostsBefore: HostState[] = [];
 
   it('makes all three members voters, and elects one leader', async () => {

@@ -136,8 +136,15 @@ describe('smoke: encrypted tunnels', function () {
       );
     const hasLearned = async () => (await onHost(2, 'bridge fdb show')).includes('02:00:00:00:00:77');
     await assert.rejects(sendTo(cluster().lab.member(2).ipAddress), /Operation not permitted/);
-    await onHost(3, 'nft flush chain inet muster.fabric output');
-    await sendTo(cluster().lab.member(2).ipAddress);
+    // Its musterd is paused, because it would restore the chain at once.
+    const { pid } = await cluster().pidOf(cluster().lab.member(3));
+    process.kill(pid, 'SIGSTOP');
+    try {
+      await onHost(3, 'nft flush chain inet muster.fabric output');
+      await sendTo(cluster().lab.member(2).ipAddress);
+    } finally {
+      process.kill(pid, 'SIGCONT');
+    }
     await untilReaches(web, db.address);
     assert.equal(await hasLearned(), false);
     await eventually('the same frame through WireGuard', 60_000, async () => {

@@ -64,7 +64,7 @@ describe('apiserver: claims', () => {
     } = (await claimAfter(name, { status: { operation: null } })) ?? {};
     assert.deepEqual(
       [holder, Date.parse(deadline) - Date.parse(since)],
-      ['the evacuation of member a', 86_400_000],
+      ['the evacuation of member a', 7 * 86_400_000],
     );
     assert.equal(await claimAfter(name, { status: { move: null } }), undefined);
   });

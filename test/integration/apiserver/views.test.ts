@@ -81,9 +81,9 @@ describe('apiserver: Instances as Pods, and Members as Nodes', function () {
         );
       };
       assert.deepEqual(await list('get pods -o wide'), [
-        'NAME READY STATUS AGE IP NODE',
-        'db 0/1 Stopped 1s n2',
-        'web 1/1 Running 1s 10.1.2.3 n1',
+        'NAME READY STATUS AGE IP NODE RESTARTS',
+        'db 0/1 Stopped 1s n2 0',
+        'web 1/1 Running 1s 10.1.2.3 n1 0',
       ]);
       assert.deepEqual(await list('get nodes'), [
         'NAME STATUS ROLES AGE VERSION',

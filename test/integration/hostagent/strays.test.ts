@@ -9,6 +9,7 @@ import type { KubernetesObject } from '../../../src/api/meta.ts';
 import { discardAnnotation, forceRemovalAnnotation, instanceFinalizer } from '../../../src/api/names.ts';
 import { silentLogger } from '../../../src/base/logger.ts';
 import type { InstanceDisks } from '../../../src/hostagent/instance/disk/instance-disks.ts';
+import { HealthMonitor } from '../../../src/hostagent/instance/health/health-monitor.ts';
 import { InputSources } from '../../../src/hostagent/instance/inputs/input-sources.ts';
 import { createInstanceAgent } from '../../../src/hostagent/instance/instance-agent.ts';
 import { createInstanceRecords } from '../../../src/hostagent/instance/instance-records.ts';
@@ -106,6 +107,13 @@ describe('hostagent/instance/look-after-strays, with a disk that comes and goes'
       driver,
       drains: new Drains({ clock, events, driver, forwards: empty, networks: empty }),
       liveness: new LivenessProbes(clock, driver, () => undefined),
+      health: new HealthMonitor({
+        clock,
+        driver,
+        readSpace: () => Promise.resolve(new Map()),
+        isLxcfsRunning: () => true,
+        onChange: () => undefined,
+      }),
       readHostBoot: () => Promise.resolve('first'),
       ownReports: new OwnReports(),
       guard: { list: () => new Map(), nowMs: () => 0 },
