@@ -106,11 +106,9 @@ export async function grantForProfile(call: Call, before: Profile, after: Profil
 export async function grantLike(call: Call, original: Instance, copy: Instance): Promise<void> {
   const { namespace = call.namespace } = copy.metadata;
   if (!isGranting(call, namespace)) return;
-  const [here = [], there = []] = await Promise.all(
-    [original.metadata.namespace ?? '', namespace].map((one) =>
-      listShownProfiles({ ...call, namespace: one }),
-    ),
-  );
+  // What the original was refused comes from the profiles that it really has, including a tenant's.
+  const here = await listObjects({ ...call, namespace: original.metadata.namespace ?? '' }, profiles);
+  const there = await listShownProfiles({ ...call, namespace });
   await addGrants(call, (cluster) => {
     const refused = listUngranted(cluster, original, here);
     return [[copy, listUngranted(cluster, copy, there).filter((one) => !isAmong(one, refused))]];
