@@ -114,6 +114,8 @@ async function lookAfter(
     return { recheckMs: takeUpRecheckMs };
   } catch (error) {
     signal.throwIfAborted();
+    // A copy that does not fit is given up by its Operation, because each retry fills the pool for its other users.
+    const isCopying = stored.spec.from?.kind === 'Snapshot' && stored.status?.path === undefined;
     await report(
       deps,
       stored,
@@ -121,7 +123,7 @@ async function lookAfter(
         status: 'False',
         reason: 'Failed',
         message: describeError(error),
-        isStalled: isHostError(error, 'NotSupported', 'NoSpace'),
+        isStalled: isHostError(error, 'NotSupported') || (isCopying && isHostError(error, 'NoSpace')),
       },
       signal,
     );
