@@ -19,6 +19,7 @@ import { isHostError } from '../../../src/hostagent/exec/host-error.ts';
 import { createHost } from '../../../src/hostagent/host.ts';
 import { canUseDirectIo } from '../../../src/hostagent/instance/qemu/can-use-direct-io.ts';
 import { createBtrfsDisks } from '../../../src/hostagent/storage/btrfs/btrfs-disks.ts';
+import { mkfsBtrfs } from '../../../src/hostagent/storage/btrfs/mkfs.ts';
 import type { PoolRef, StorageDriver, StorageStep } from '../../../src/hostagent/storage/driver.ts';
 import { createPoolFiles } from '../../../src/hostagent/storage/pool-files.ts';
 import { createSpaceReader } from '../../../src/hostagent/storage/space-reader.ts';
@@ -440,7 +441,7 @@ describe('host: hostagent: what a btrfs pool lies on', function () {
 
     it('is found when Muster 0.1 has formatted it', async () => {
       const pool = build('disk', disk);
-      run('mkfs.btrfs', '--quiet', '--uuid', pool.uid, disk);
+      run('sh', '-c', `${mkfsBtrfs} --uuid ${pool.uid} ${disk}`);
       await apply(pool, create, remove);
       assert.equal(run('wipefs', disk), '');
     });

@@ -5,6 +5,7 @@ import { systemClock } from '../../../src/base/clock.ts';
 import { silentLogger } from '../../../src/base/logger.ts';
 import { createCommandBroker, type CommandBroker } from '../../../src/hostagent/exec/command-broker.ts';
 import { createHost, type Host } from '../../../src/hostagent/host.ts';
+import { mkfsBtrfs } from '../../../src/hostagent/storage/btrfs/mkfs.ts';
 import { neverAborted } from '../../support/build-objects.ts';
 import { eventually } from '../../support/eventually.ts';
 import { createTestHost, type TestHost } from '../../support/host/test-host.ts';
@@ -51,7 +52,7 @@ describe('host: hostagent: the health of what a folder lies on', function () {
   });
 
   it('tells what a scrub of btrfs has found, until the count is reset', async () => {
-    sh('mkdir pool; truncate -s 128M pool.img; mkfs.btrfs -q pool.img; mount -o loop pool.img pool');
+    sh(`mkdir pool; truncate -s 128M pool.img; ${mkfsBtrfs} pool.img; mount -o loop pool.img pool`);
     using _ = {
       [Symbol.dispose]: () =>
         void sh('umount pool; rm -f /var/lib/btrfs/scrub.status.$(blkid -po value -s UUID pool.img)'),
@@ -71,7 +72,7 @@ describe('host: hostagent: the health of what a folder lies on', function () {
 
   it('tells of a mirror that lacks a disk', async () => {
     sh(
-      'mkdir half; truncate -s 128M a.img b.img; mkfs.btrfs -q -d raid1 -m raid1 a.img b.img; mount -o loop,degraded a.img half',
+      `mkdir half; truncate -s 128M a.img b.img; ${mkfsBtrfs} -d raid1 -m raid1 a.img b.img; mount -o loop,degraded a.img half`,
     );
     using _ = { [Symbol.dispose]: () => void sh('umount half') };
     assert.match((await read('btrfs', 'half')).faults?.join() ?? '', /^device 2 of its btrfs is missing/);

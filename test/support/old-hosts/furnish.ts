@@ -2,6 +2,7 @@ import { mkdir, rm } from 'node:fs/promises';
 
 import { buildBusyboxImage } from '../../../scripts/build-image.ts';
 import { runCommand } from '../../../scripts/lab/run-command.ts';
+import { mkfsBtrfs } from '../../../src/hostagent/storage/btrfs/mkfs.ts';
 import type { OldDaemon } from './old-daemon.ts';
 
 /** The image of all tests, under the alias `busybox`. Its init asks for an address by DHCP. */
@@ -39,6 +40,6 @@ export async function mountBtrfs(directory: string, size = '2G'): Promise<void> 
   const file = `${directory}.img`;
   await mkdir(directory, { recursive: true });
   await runCommand('truncate', ['--size', size, file]);
-  await runCommand('mkfs.btrfs', ['--quiet', file]);
+  await runCommand('sh', ['-c', `${mkfsBtrfs} "$0"`, file]);
   await runCommand('mount', ['-o', 'loop,user_subvol_rm_allowed', file, directory]);
 }

@@ -3,6 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { resolve } from 'node:path';
 import { text } from 'node:stream/consumers';
+import { mkfsBtrfs } from '../../../hostagent/storage/btrfs/mkfs.ts';
 import { diskFile } from '../backup.ts';
 import { readTool } from '../read-tool.ts';
 import { findScratchDirectory, requireSpace } from '../scratch-file.ts';
@@ -29,7 +30,7 @@ const harmless = 'nodev,nosuid,noexec';
 export const openBtrfs = openReceiver({
   packageName: 'btrfs-progs',
   open: `
-    mkfs.btrfs --quiet --nodiscard --metadata single "$1" >/dev/null
+    ${mkfsBtrfs} --nodiscard --metadata single "$1" >/dev/null
     mount -t btrfs -o loop,${harmless} "$1" /media`,
   receive: `
     btrfs --quiet receive --chroot /media

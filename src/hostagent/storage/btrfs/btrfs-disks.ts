@@ -15,6 +15,7 @@ import {
   requireBlank,
   requireSpace,
 } from '../pool-ground.ts';
+import { mkfsBtrfs } from './mkfs.ts';
 
 /** Creates and mounts a pool's file system, whose UUID is the pool's uid. */
 export interface BtrfsDisks {
@@ -39,17 +40,14 @@ const leastMebibytes = 256;
 // The UUID starts with this many characters of the pool's UID. The rest varies by member, as members may share a kernel.
 const ownChars = 24;
 
-// The file is built under a temporary name, so the final name implies a complete file. The mount table is hidden from
-// mkfs.btrfs: to check that the file is not mounted, it would stat the file behind each loop device, and fail or hang on any
-// broken Ceph disk.
+// The file is built under a temporary name, so the final name implies a complete file.
 const makeFileScript = `
 set -e
 umask 077
 mkdir -p -- "$(dirname -- "$1")"
 trap 'rm -f -- "$5"' EXIT
 truncate --size="$2" -- "$5"
-unshare --mount sh -ec 'mount -t tmpfs none /proc; mkdir /proc/self; touch /proc/self/mounts /proc/swaps; exec "$@"' disk \\
-  mkfs.btrfs --quiet --uuid "$3" --label "$4" -- "$5"
+${mkfsBtrfs} --uuid "$3" --label "$4" -- "$5"
 [ "$6" != true ] || fallocate --length="$2" -- "$5"
 sync -- "$5"
 mv -T -- "$5" "$1"
@@ -168,8 +166,8 @@ export function createBtrfsDisks(files: PoolFiles): BtrfsDisks {
     const { name, source } = pool;
     await requireBlank(files, pool, signal);
     await files.run(
-      'mkfs.btrfs',
-      ['--quiet', '--uuid', uuidOfDisk(pool), '--label', name, '--', source],
+      'sh',
+      ['-c', `${mkfsBtrfs} "$@"`, 'format', '--uuid', uuidOfDisk(pool), '--label', name, '--', source],
       signal,
       formatMs,
     );
