@@ -84,11 +84,28 @@ export function nameResticFile({ kind, namespace, name }: Omit<Subject, 'uid'>):
 
 /** Lists what the backup has no sound copy of. With any entry, the backup is partial. */
 export function listMissing({ items, missing }: Pick<BackupIndex, 'items' | 'missing'>): string[] {
+  const saved = new Set(items.map(nameSubject));
   return [
     ...missing.map((one) => `${nameSubject(one)}: ${one.reason}`),
     ...items.flatMap((one) => {
-      const flaw = findFlaw(one.capture);
+      const flaw = findFlaw(one.capture) ?? findSeparateVolume(one, saved);
       return flaw === undefined ? [] : `a sound copy of ${nameSubject(one)}: ${flaw}`;
     }),
   ];
+}
+
+/** A stopped instance writes nothing, so its disks match whenever each is taken. */
+function findSeparateVolume(
+  { namespace, object, capture }: BackupItem,
+  saved: ReadonlySet<string>,
+): string | undefined {
+  const status = object?.status ?? {};
+  if ('state' in status && status.state === 'Stopped') return undefined;
+  const volume = capture?.missingVolumes?.find((name) =>
+    saved.has(nameSubject({ kind: 'StorageVolume', namespace, name })),
+  );
+  return (
+    volume &&
+    `its volume ${volume} was taken at another instant; attach it read-only, or keep its writers (at most 8) on its member`
+  );
 }

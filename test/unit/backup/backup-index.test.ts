@@ -1,0 +1,28 @@
+import assert from 'node:assert/strict';
+import { listMissing } from '../../../src/backup/backup-index.ts';
+
+describe('backup: an instance that was captured without its volume', () => {
+  const volume = { kind: 'StorageVolume', namespace: 'shop', name: 'uploads' };
+  const buildItem = (state) => ({
+    kind: 'Instance',
+    namespace: 'shop',
+    name: 'web',
+    object: { kind: 'Instance', status: { state } },
+    capture: { consistency: 'Instant', missingVolumes: ['uploads'] },
+  });
+
+  it('makes the backup partial if it was running', () =>
+    assert.match(
+      listMissing({ items: [buildItem('Running'), volume], missing: [] }).join(),
+      /^a sound copy of instance shop\/web: its volume uploads was taken at another instant/,
+    ));
+
+  it('leaves the backup complete if it was stopped', () =>
+    assert.deepEqual(listMissing({ items: [buildItem('Stopped'), volume], missing: [] }), []));
+
+  it('names a volume that the backup lacks only once', () =>
+    assert.deepEqual(
+      listMissing({ items: [buildItem('Running')], missing: [{ ...volume, reason: 'lost' }] }),
+      ['volume shop/uploads: lost'],
+    ));
+});
