@@ -1,6 +1,14 @@
 import { resourceQuotas } from '../../api/builtin.ts';
 import { parseBytes } from '../../api/formats/quantity.ts';
-import { instances, storagePools, storageVolumes, trashItems } from '../../api/generated/resources.ts';
+import {
+  instances,
+  storagePools,
+  storageVolumes,
+  trashItems,
+  images,
+  snapshots,
+} from '../../api/generated/resources.ts';
+import type { TrashItem } from '../../api/generated/trash-item.ts';
 import { findRootDisk } from '../../api/instance/root-disk.ts';
 import {
   type StorageQuota,
@@ -9,50 +17,80 @@ import {
   minFreeShare,
   sumItemBytes,
 } from '../../api/storage/trash-drops.ts';
+import type { StoreView } from '../../apiserver/admission/store-view.ts';
 import { volumesOf } from '../../reconcilers/instance/devices.ts';
 import { findPool, isVolume, type Disk, findPart } from '../disk-places.ts';
 import type { Scenario } from '../scenario.ts';
 import { expandIn } from './host-view.ts';
-/** Records the items that new disks push out. Only in a thick pool is it known in advance how much a new disk takes. */
+interface Need {
+  readonly leastBytes: number;
+  readonly mostBytes: number;
+}
+
+/** Records the items that new disks push out, and those that they may push out, because their size is not known yet. */
 export function followTrashDrops(scenario: Scenario): void {
   const view = scenario.viewAfter();
-  const claims = [...scenario.listCreated(instances), ...scenario.listCreated(storageVolumes)].flatMap(
-    (disk) => {
-      const pool = view.get(storagePools, { name: findPool(view, disk) ?? '' });
-      if (pool?.spec.lvm?.provisioning !== 'Thick') return [];
-      const { size = pool.spec.volumeSize ?? '10GiB' } = isVolume(disk)
-        ? disk.spec
-        : (findRootDisk(expandIn(view, disk).devices) ?? {});
-      return {
-        disk,
-        pool: pool.metadata.name,
-        member: predictMember(scenario, disk),
-        bytes: parseBytes(size),
-      };
-    },
-  );
-  const taken = new Map<string, number>();
-  for (const { disk, pool, member, bytes } of claims) {
+  const trash = view.list(trashItems);
+  if (trash.length === 0) return;
+  const quotas = view.list<StorageQuota>(resourceQuotas);
+  const taken = new Map<string, Need>();
+  for (const disk of [...scenario.listCreated(instances), ...scenario.listCreated(storageVolumes)]) {
+    const pool = findPool(view, disk) ?? '';
+    const member = predictMember(scenario, disk);
     const { totalBytes = 0, usedBytes = Infinity } = findPart(view, pool, member) ?? {};
+    const items = listDroppable(trash, pool, member);
+    const need = estimateNeed(view, disk, member);
     const place = `${pool} ${member ?? ''}`;
-    const wantedBytes = (taken.get(place) ?? usedBytes) + bytes;
-    const items = listDroppable(view.list(trashItems), pool, member);
-    if (wantedBytes - sumItemBytes(items) > totalBytes) continue;
-    taken.set(place, wantedBytes);
-    for (const item of chooseDrops(
-      items,
-      wantedBytes - (1 - minFreeShare) * totalBytes,
-      view.list<StorageQuota>(resourceQuotas),
-    ))
-      scenario.note(
-        item,
-        {
-          type: 'Erase',
-          message: `dropped from the trash, because a new disk needs its space in pool ${pool}`,
-        },
-        disk,
-      );
+    const leastBytes = (taken.get(place)?.leastBytes ?? usedBytes) + need.leastBytes;
+    const mostBytes = (taken.get(place)?.mostBytes ?? usedBytes) + need.mostBytes;
+    if (need.mostBytes === 0 || leastBytes - sumItemBytes(items) > totalBytes) continue;
+    taken.set(place, { leastBytes, mostBytes });
+    const choose = (bytes: number): readonly TrashItem[] =>
+      chooseDrops(items, bytes - (1 - minFreeShare) * totalBytes, quotas);
+    const certain = new Set(choose(leastBytes));
+    const cause = `a new disk needs its space in pool ${pool}`;
+    for (const item of certain)
+      scenario.note(item, { type: 'Erase', message: `dropped from the trash, because ${cause}` }, disk);
+    for (const item of new Set(choose(mostBytes)).difference(certain))
+      scenario.note(item, { type: 'AtRisk', message: `dropped from the trash if ${cause}` }, disk);
   }
+}
+
+/** Images rarely unpack to more than this multiple of their size. */
+const unpackFactor = 5;
+
+function estimateNeed(view: StoreView, disk: Disk, member: string | undefined): Need {
+  const pool = view.get(storagePools, { name: findPool(view, disk) ?? '' });
+  const { size = pool?.spec.volumeSize } = isVolume(disk)
+    ? disk.spec
+    : (findRootDisk(expandIn(view, disk).devices) ?? {});
+  if (pool?.spec.lvm?.provisioning === 'Thick') {
+    const bytes = parseBytes(size ?? '10GiB');
+    return { leastBytes: bytes, mostBytes: bytes };
+  }
+  const limitBytes = size === undefined ? Infinity : parseBytes(size);
+  // Only a dir pool has no clones.
+  const isDir = (pool?.spec.driver ?? 'dir') === 'dir';
+  const source = findOriginal(view, disk);
+  if (source !== undefined) {
+    const from = findPool(view, source) ?? '';
+    if (!isDir && from === pool?.metadata.name && source.status?.member === (member ?? source.status?.member))
+      return { leastBytes: 0, mostBytes: 0 };
+    // The store does not have the size of a disk, but it is no larger than all that its pool holds.
+    const { usedBytes = Infinity } = findPart(view, from, source.status?.member) ?? {};
+    return { leastBytes: 0, mostBytes: Math.min(limitBytes, usedBytes) };
+  }
+  const name = isVolume(disk) ? disk.spec.from?.name : disk.spec.image;
+  const { sizeBytes = 0 } = view.get(images, { ...disk.metadata, name: name ?? '' })?.status ?? {};
+  return { leastBytes: isDir ? sizeBytes : 0, mostBytes: unpackFactor * sizeBytes };
+}
+
+/** Returns the instance or volume whose snapshot the new disk copies. */
+function findOriginal(view: StoreView, { metadata, spec: { from } }: Disk): Disk | undefined {
+  const of =
+    from?.kind === 'Snapshot' ? view.get(snapshots, { ...metadata, name: from.name })?.spec.of : undefined;
+  if (of?.kind === 'Instance') return view.get(instances, { ...metadata, name: of.name });
+  return of?.kind === 'StorageVolume' ? view.get(storageVolumes, { ...metadata, name: of.name }) : undefined;
 }
 
 function predictMember(scenario: Scenario, disk: Disk): string | undefined {
