@@ -77,8 +77,8 @@ void preserve_range(struct copy *copy, off_t offset, off_t length)
 		copy_chunk(copy, chunk, false);
 }
 
-/* Stops if `caller`, a socket or -1, is closed. */
-int copy_rest(struct copy *copy, int caller)
+/* Stops if `caller`, a socket or -1, is closed. Touches the file `marker`, if any, to show progress. */
+int copy_rest(struct copy *copy, int caller, const char *marker)
 {
 	struct pollfd hangup = { .fd = caller, .events = POLLRDHUP };
 	off_t hole = 0;
@@ -94,6 +94,8 @@ int copy_rest(struct copy *copy, int caller)
 				break;
 			offset = data - data % CHUNK;
 		}
+		if (marker != NULL)
+			utimensat(AT_FDCWD, marker, NULL, 0);
 		/* A server that cannot find holes reports one at the end. */
 		error = poll(&hangup, 1, 0) > 0 ? ECANCELED : copy_chunk(copy, offset / CHUNK, hole < copy->size && offset + CHUNK <= hole);
 	}

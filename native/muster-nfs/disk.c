@@ -127,7 +127,7 @@ int copy_disk(const char *path, int caller, const char *marker)
 		running_copy = clone_on_server(&copy) ? NULL : &copy;
 		pthread_rwlock_unlock(&writing);
 		close(creat(marker, 0600));
-		error = running_copy == NULL ? 0 : copy_rest(&copy, caller);
+		error = running_copy == NULL ? 0 : copy_rest(&copy, caller, marker);
 		unlink(marker);
 		pthread_rwlock_wrlock(&writing);
 		running_copy = NULL;

@@ -107,7 +107,7 @@ static int copy_unmapped(const char *disk, const char *target)
 	/* Longer than a tick of the server's clock, so that a write during the copy gets a later time. */
 	usleep(20000);
 	error = begin_copy(&copy, from, append(path, target, "/disk"));
-	if (error == 0 && !clone_on_server(&copy) && (error = copy_rest(&copy, -1)) == 0) {
+	if (error == 0 && !clone_on_server(&copy) && (error = copy_rest(&copy, -1, NULL)) == 0) {
 		after = read_change_time(from, disk);
 		if (after.tv_sec != before.tv_sec || after.tv_nsec != before.tv_nsec)
 			exit(EXIT_CHANGED);

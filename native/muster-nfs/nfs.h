@@ -34,7 +34,7 @@ struct copy {
 int begin_copy(struct copy *copy, int from, const char *path);
 bool clone_on_server(struct copy *copy);
 void preserve_range(struct copy *copy, off_t offset, off_t length);
-int copy_rest(struct copy *copy, int caller);
+int copy_rest(struct copy *copy, int caller, const char *marker);
 void end_copy(struct copy *copy);
 
 /* disk.c: the one disk that a serving process has open. */

@@ -22,6 +22,7 @@ export function createDeadline(clock: Clock, ms: number, doing: string, parent?:
     parent?.removeEventListener('abort', follow);
     controller.abort(new DeadlineError(`timed out after ${ms} ms while ${doing}`));
   };
+  let isDisposed = false;
   let cancel = clock.after(ms, expire);
   if (parent?.aborted === true) follow();
   else parent?.addEventListener('abort', follow, { once: true });
@@ -30,9 +31,10 @@ export function createDeadline(clock: Clock, ms: number, doing: string, parent?:
     lift: () => cancel(),
     renew() {
       cancel();
-      cancel = clock.after(ms, expire);
+      if (!isDisposed) cancel = clock.after(ms, expire);
     },
     [Symbol.dispose]() {
+      isDisposed = true;
       cancel();
       parent?.removeEventListener('abort', follow);
     },
@@ -52,5 +54,16 @@ export async function succeedsWithin(
     return true;
   } catch {
     return false;
+  }
+}
+
+/** Passes the chunks on, and renews the deadline with each. It then expires only if the writer or the reader stalls. */
+export async function* renewWithEach<T>(
+  deadline: Pick<Deadline, 'renew'>,
+  chunks: AsyncIterable<T>,
+): AsyncGenerator<T> {
+  for await (const chunk of chunks) {
+    deadline.renew();
+    yield chunk;
   }
 }

@@ -5,8 +5,10 @@ import type { ExportedDisk } from '../api/formats/export-index.ts';
 import { snapshots } from '../api/generated/resources.ts';
 import type { Snapshot } from '../api/generated/snapshot.ts';
 import { resourcePath } from '../api/resource.ts';
+import { streamStallMs } from '../api/storage/disk-work.ts';
 import { idCountHeader, metadataBytesHeader } from '../api/storage/snapshot-content.ts';
 import { systemClock } from '../base/clock.ts';
+import { createDeadline, renewWithEach } from '../base/deadline.ts';
 import { openNamelessFile, readRange } from '../base/nameless-file.ts';
 import { streamFile } from '../base/tar/plain-files.ts';
 import { outlastElection } from '../runtime/outlast-election.ts';
@@ -23,11 +25,13 @@ const recheckBytes = 16 * mebibyte;
  * without a name. A disk for which there is no space is only measured, and then packed a second time.
  */
 export async function* exportDisk(
-  { endpoint, signal }: Client,
+  { endpoint, clock = systemClock, signal: parent }: Client,
   { metadata }: Snapshot,
   name: string,
   spoolDirectory: string,
 ): AsyncGenerator<Buffer, { readonly disk: ExportedDisk; readonly idCount: number }> {
+  using stall = createDeadline(clock, streamStallMs, 'waiting for more of the disk', parent);
+  const { signal } = stall;
   const request = { method: 'GET', path: `${resourcePath(snapshots, metadata)}/content` } as const;
   const open = (): Promise<IncomingMessage> =>
     outlastElection(() => (signal.throwIfAborted(), sendContent(endpoint, request, signal)));
@@ -35,7 +39,7 @@ export async function* exportDisk(
   try {
     yield Buffer.alloc(0);
     await using spool = await openNamelessFile(spoolDirectory).catch(() => undefined);
-    const measured = await spoolWhileItFits(response, spool, spoolDirectory);
+    const measured = await spoolWhileItFits(renewWithEach<Buffer>(stall, response), spool, spoolDirectory);
     // Without a spool file, add a margin: access times and tar's PID make the second packing differ slightly in size.
     const sizeBytes = measured.spool ? measured.sizeBytes : Math.ceil(measured.sizeBytes * 1.01) + mebibyte;
     const content = measured.spool
@@ -43,7 +47,7 @@ export async function* exportDisk(
       : padGzip((response = await open()), sizeBytes);
     const hash = createHash('sha256');
     async function* hashed(): AsyncGenerator<Buffer> {
-      for await (const chunk of content) {
+      for await (const chunk of renewWithEach(stall, content)) {
         hash.update(chunk);
         yield chunk;
       }

@@ -30,7 +30,7 @@ export interface Client {
 }
 
 /** Temporary Snapshots and Images expire after this time, in case the process that created them dies. */
-export const temporaryMs = 24 * 3_600_000;
+export const temporaryMs = longestDiskWorkMs + 24 * 3_600_000;
 const troubleReasons = ['Failed', 'MemberOffline', 'NoSuitableMember', 'NotAllowed'];
 const pollMs = 300;
 

@@ -4,16 +4,17 @@ import { apiError } from '../api/api-error.ts';
 import type { ImportStatus } from '../api/formats/export-index.ts';
 import type { SnapshotOf } from '../api/generated/snapshot.ts';
 import { musterGroup } from '../api/meta.ts';
+import { longestDiskWorkMs, streamStallMs } from '../api/storage/disk-work.ts';
 import { snapshotSources } from '../api/storage/snapshot-source.ts';
 import type {
   StreamedSubresource,
   SubresourceRequest,
 } from '../apiserver/subresources/streamed-subresource.ts';
 import type { Clock } from '../base/clock.ts';
-import { createDeadline } from '../base/deadline.ts';
+import { createDeadline, type Deadline, renewWithEach } from '../base/deadline.ts';
 import { describeError } from '../base/describe-error.ts';
 import type { Logger } from '../base/logger.ts';
-import { temporaryMs, type Client } from '../restore/client.ts';
+import type { Client } from '../restore/client.ts';
 import { exportArchive } from '../export/export-archive.ts';
 import { importArchive } from '../restore/run-import.ts';
 import { createClusterApi } from '../runtime/create-cluster-api.ts';
@@ -32,8 +33,6 @@ type Serve = (
   client: Client,
 ) => Promise<void>;
 
-/** A transfer must end before its temporary objects expire. */
-const limitMs = temporaryMs - 3_600_000;
 /** How much of an upload is buffered ahead, so that the client can disconnect while the last disk is verified. */
 const readAheadBytes = 8 * 1024 ** 2;
 const heartbeatMs = 10_000;
@@ -56,7 +55,7 @@ export function createExportImport(deps: ExportImportDeps): readonly StreamedSub
       const { namespace = '', object, connectAsUser, stopping: lasting } = asked;
       const endpoint = { server: `https://${deps.memberName}`, caPem: '', connectInside: connectAsUser };
       const clusterApi = createClusterApi(endpoint);
-      using deadline = createDeadline(deps.clock, limitMs, `serving an ${name}`, asked.signal);
+      using deadline = createDeadline(deps.clock, longestDiskWorkMs, `serving an ${name}`, asked.signal);
       const client = { clusterApi, endpoint, namespace, lasting, signal: deadline.signal };
       await serve(deps, { kind, name: String(object['name']) }, asked, client).finally(() =>
         clusterApi.close(),
@@ -69,7 +68,7 @@ export function createExportImport(deps: ExportImportDeps): readonly StreamedSub
   ]);
 }
 
-const serveExport: Serve = async ({ logger, spoolDirectory }, of, { query, response }, client) => {
+const serveExport: Serve = async ({ clock, logger, spoolDirectory }, of, { query, response }, client) => {
   const { snapshots, volumes, at } = readQuery(query, { snapshots: flag, volumes: flag, at: objectName });
   const chunks = exportArchive(client, {
     of,
@@ -84,7 +83,8 @@ const serveExport: Serve = async ({ logger, spoolDirectory }, of, { query, respo
     response.setHeader('content-type', 'application/x-tar');
     response.setHeader('content-disposition', `attachment; filename="${of.name}.tar"`);
     response.flushHeaders();
-    await pipeline(chunks, response, { signal: client.signal });
+    using reader = createDeadline(clock, streamStallMs, 'waiting for the client to read', client.signal);
+    await pipeline(limitReader(reader, chunks), response, { signal: reader.signal });
   } catch (error) {
     // A client may disconnect as soon as it has the last byte.
     if (response.writableEnded) return;
@@ -100,18 +100,31 @@ const serveExport: Serve = async ({ logger, spoolDirectory }, of, { query, respo
   }
 };
 
+/** The deadline runs only while the reader has a chunk to take. */
+async function* limitReader(deadline: Deadline, chunks: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
+  deadline.lift();
+  for await (const chunk of renewWithEach(deadline, chunks)) {
+    yield chunk;
+    deadline.lift();
+  }
+}
+
 const serveImport: Serve = async ({ clock, memberName }, of, asked, client) => {
   const { request, response } = asked;
   const { order, isoBytes } = readImportOrder(of, asked);
   const content = request.pipe(new PassThrough({ highWaterMark: readAheadBytes }));
+  using upload = createDeadline(clock, streamStallMs, 'waiting for the upload', client.signal);
+  // The pipe pauses the request while the cluster is the slower side.
+  const renew = (): void => (request.isPaused() ? upload.lift() : upload.renew());
+  request.on('data', renew).on('pause', renew).on('resume', renew);
   const givenUp = new AbortController();
   const giveUp = (): void => {
     if (request.readableEnded) return;
-    givenUp.abort(client.signal.reason);
+    givenUp.abort(upload.signal.reason);
     content.on('error', () => undefined).destroy(new Error('the upload was interrupted'));
   };
-  client.signal.addEventListener('abort', giveUp, { once: true });
-  if (client.signal.aborted) giveUp();
+  upload.signal.addEventListener('abort', giveUp, { once: true });
+  if (upload.signal.aborted) giveUp();
   let last = { line: '', atMs: 0 };
   const report = (status: ImportStatus): void => {
     const shown =
@@ -126,7 +139,7 @@ const serveImport: Serve = async ({ clock, memberName }, of, asked, client) => {
     await importArchive({ ...client, signal }, order, { content, member: memberName, isoBytes }, report);
     response.end();
   } finally {
-    request.unpipe(content);
+    request.off('data', renew).unpipe(content);
   }
 };
 

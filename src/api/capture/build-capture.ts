@@ -25,7 +25,7 @@ interface Rules {
 const purposes = {
   backup: { prefix: 'backup-tmp', label: backupLabel, days: 8, hasHooks: true },
   copy: { prefix: 'copy', days: 8 },
-  export: { prefix: 'export', annotations: { [exportedAnnotation]: 'true' }, days: 1 },
+  export: { prefix: 'export', annotations: { [exportedAnnotation]: 'true' }, days: 8 },
   publish: { prefix: 'publish', days: 8 },
   rollout: { prefix: 'rollout', label: rolloutSnapshotLabel },
   schedule: { prefix: 'auto' },

@@ -9,7 +9,7 @@ import { pickRequirements } from '../../api/image/requirements.ts';
 import { keyOf } from '../../api/resource.ts';
 import { exportedAnnotation } from '../../api/storage/snapshot-content.ts';
 import { describeError } from '../../base/describe-error.ts';
-import { createDeadline } from '../../base/deadline.ts';
+import { createDeadline, type Deadline } from '../../base/deadline.ts';
 import type { Informer } from '../../runtime/informer.ts';
 import { outlastElection } from '../../runtime/outlast-election.ts';
 import type { WorkResult } from '../../runtime/work-queue.ts';
@@ -161,6 +161,20 @@ function noteFailure({ clock, failures }: ImportDeps, stored: Image, error: unkn
   return retryMs;
 }
 
+/** Extends a check of a download's size, so that it also renews the deadline. */
+export function renewWithSize(
+  deadline: Deadline,
+  check: (sizeBytes: number) => void,
+): (sizeBytes: number) => void {
+  let renewedAtBytes = 0;
+  return (sizeBytes) => {
+    check(sizeBytes);
+    if (sizeBytes - renewedAtBytes < progressBytes) return;
+    renewedAtBytes = sizeBytes;
+    deadline.renew();
+  };
+}
+
 async function bring(
   deps: ImportDeps,
   stored: Image,
@@ -170,14 +184,7 @@ async function bring(
   const { arrivals, clock, failures, openSource } = deps;
   using deadline = createDeadline(clock, longestImportMs, `importing ${nameSource(stored)}`, signal);
   const wanted = stored.status?.digest ?? stored.spec.digest;
-  const checkQuota = await readImageQuota(deps.clusterApi, stored, signal);
-  let renewedAtBytes = 0;
-  const checkSize = (sizeBytes: number): void => {
-    checkQuota(sizeBytes);
-    if (sizeBytes - renewedAtBytes < progressBytes) return;
-    renewedAtBytes = sizeBytes;
-    deadline.renew();
-  };
+  const checkSize = renewWithSize(deadline, await readImageQuota(deps.clusterApi, stored, signal));
   try {
     if (await takeFromBeside(deps, stored, { wanted, checkSize }, signal)) return;
   } catch (error) {

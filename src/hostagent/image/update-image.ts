@@ -12,7 +12,7 @@ import { commitDraft, say } from '../agent-tools.ts';
 import type { ReportProgress } from '../jobs.ts';
 import { readImageQuota } from './image-quota.ts';
 import type { StoredImage } from './image-store.ts';
-import { addImage, holdArrival, longestImportMs, type ImportDeps } from './import-image.ts';
+import { addImage, holdArrival, longestImportMs, type ImportDeps, renewWithSize } from './import-image.ts';
 import { isUpdateDue } from './plan.ts';
 import { describeContent } from './report-image.ts';
 
@@ -63,7 +63,7 @@ async function bringNewest(
   let newer: StoredImage | undefined;
   let saying: ConditionText;
   try {
-    const checkSize = await readImageQuota(deps.clusterApi, stored, deadline.signal);
+    const checkSize = renewWithSize(deadline, await readImageQuota(deps.clusterApi, stored, deadline.signal));
     const source = await openSource(stored, undefined, notify, deadline.signal);
     if (source.digest !== stored.status?.digest)
       newer = await addImage(deps, stored, { ...arrival.watch(source), checkSize }, deadline.signal);

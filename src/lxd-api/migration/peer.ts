@@ -2,6 +2,7 @@ import { PassThrough, Readable } from 'node:stream';
 import { finished } from 'node:stream/promises';
 import type { WebSocket } from 'ws';
 import type { Instance } from '../../api/generated/instance.ts';
+import { longestDiskWorkMs } from '../../api/storage/disk-work.ts';
 import { describeError } from '../../base/describe-error.ts';
 import { orAborted } from '../../base/or-aborted.ts';
 import { briefLine } from '../../base/plain-line.ts';
@@ -28,7 +29,6 @@ export interface Peer {
 const connectMs = 30_000;
 /** Neither side sends anything while one of them takes a snapshot. */
 const silenceMs = 3_600_000;
-const longestMs = 24 * 3_600_000;
 /** A peer whose rsync has failed sends the cause on the other websocket. */
 const causeMs = 1_000;
 
@@ -108,7 +108,7 @@ export function startMigration(
       const moving = { ...lasting, signal };
       const check = (): void => {
         if (clock.monotonicMs() > activeMs + silenceMs) fail('The copy made no progress for an hour');
-        if (clock.monotonicMs() > beganMs + longestMs) fail('The copy did not finish within 24 hours');
+        if (clock.monotonicMs() > beganMs + longestDiskWorkMs) fail('The copy did not finish within a week');
       };
       const stopChecking = repeat(clock, () => connectMs, check);
       try {

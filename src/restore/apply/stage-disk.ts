@@ -47,7 +47,7 @@ export async function supplyImage(job: Job, wanted: Image, fill: Fill): Promise<
 
 /**
  * An Image that is still needed expires instead of being deleted: it stays usable, and is deleted after its last user. A
- * failure is ignored, because the Image expires within a day anyway.
+ * failure is ignored, because the Image expires anyway.
  */
 export async function releaseImage({ own }: Job, image: Image, isNeeded = false): Promise<void> {
   const spec = { expiresAt: image.metadata.creationTimestamp };

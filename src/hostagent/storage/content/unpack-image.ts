@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
 import { createReadStream } from 'node:fs';
-import { stat } from 'node:fs/promises';
 import { join } from 'node:path';
+import { streamStallMs } from '../../../api/storage/disk-work.ts';
 import type { Clock } from '../../../base/clock.ts';
+import { createDeadline, renewWithEach } from '../../../base/deadline.ts';
 import type { Command, CommandRunner } from '../../exec/command.ts';
 import { HostError } from '../../exec/host-error.ts';
 import { limitMemory } from '../../exec/limit-memory.ts';
@@ -26,8 +27,6 @@ import { equipFully, type Allowance } from './tree-rights.ts';
 import { imageDiskFile, unpackDisk } from './unpack-disk.ts';
 
 const unpackTimeoutMs = 15 * 60_000;
-/** Extends the timeout for the disks of backups, which are far larger than any image: 2 MB per second. */
-const slowestBytesPerMs = 2_000;
 
 const devices = 'dev/*';
 /**
@@ -89,17 +88,14 @@ export async function unpackImage(
   if (image.isBare === true) await files.run('mkdir', ['--', rootfs], signal);
   const own = image.isBare === true ? [directory, rootfs] : [directory];
   await files.run('chown', [`${storedAs}:${storedAs}`, '--', ...own], signal);
-  // If the file is missing, the command reports that.
-  const { size } = await stat(image.path).catch(() => ({ size: 0 }));
-  const timeoutMs = unpackTimeoutMs + Math.floor(size / slowestBytesPerMs);
-  const unpack = { ...buildUnpackCommand(image, directory, ids), timeoutMs };
+  const unpack = { ...buildUnpackCommand(image, directory, ids), timeoutMs: unpackTimeoutMs };
   try {
     using _ = trackProgress(clock, image.path, report);
     await commands.run(showAs(unpack, directory, { base: storedAs }, ids), signal);
   } catch (error) {
     const loss = findLoss(error);
     if (loss === undefined) throw error;
-    await unpackAgain(tools, image, target, loss, AbortSignal.any([signal, AbortSignal.timeout(timeoutMs)]));
+    await unpackAgain(tools, image, target, loss, signal);
   }
   const within = [directory, '-mindepth', '1', '-maxdepth', '1'];
   // A symlink in place of rootfs/ could lead out of the pool.
@@ -118,7 +114,7 @@ export async function unpackImage(
  * container's root has.
  */
 async function unpackAgain(
-  { commands, files, sessions }: UnpackTools,
+  { clock, commands, files, sessions }: UnpackTools,
   image: VolumeImage,
   { directory: dir, ids, storedAs, allowance }: UnpackTarget,
   loss: HostError,
@@ -144,16 +140,20 @@ async function unpackAgain(
   }
   const words = compression === 'none' ? ['cat'] : [compression, '--decompress', '--stdout'];
   const decompressing = { ...limitMemory(withIds(ids, words)), doing: `unpacking ${path}` };
+  using stall = createDeadline(clock, streamStallMs, `unpacking ${path}`, signal);
   const archive = async function* (until: AbortSignal): AsyncGenerator<Buffer> {
     const unread = new AbortController();
     const file = createReadStream(path).on('error', (error) => unread.abort(error));
     try {
-      yield* readCommand(sessions, decompressing, AbortSignal.any([until, unread.signal]), file);
+      yield* renewWithEach(
+        stall,
+        readCommand(sessions, decompressing, AbortSignal.any([until, unread.signal]), file),
+      );
     } finally {
       file.destroy();
     }
   };
-  await extractArchive(sessions, { tree, directory, options: exclusionsOf(image), archive }, signal);
+  await extractArchive(sessions, { tree, directory, options: exclusionsOf(image), archive }, stall.signal);
 }
 
 /**

@@ -1,7 +1,10 @@
 import { randomBytes } from 'node:crypto';
-import { existsSync } from 'node:fs';
+import { statSync } from 'node:fs';
 import { realpath, rm } from 'node:fs/promises';
 import { join } from 'node:path';
+import { systemClock } from '../../../base/clock.ts';
+import { createDeadline } from '../../../base/deadline.ts';
+import { repeat } from '../../../base/repeat.ts';
 import { sha256Hex } from '../../../base/sha256-hex.ts';
 import { HostError } from '../../exec/host-error.ts';
 import { listDirectory } from '../../exec/list-directory.ts';
@@ -83,14 +86,19 @@ export class NfsMappings {
     // The process creates this file once the content is fixed. One that an earlier release has started does not.
     const marker = `${live.place}.copying`;
     await rm(marker, { force: true });
-    // oxlint-disable-next-line muster/no-system-time -- it polls a real process, and no test simulates one
-    using _timer = setInterval(() => existsSync(marker) && how?.onFixed?.(), markerCheckMs);
-    await tools.files.run(
-      nfsProgram,
-      [live.place, 'snapshot', tools.pathOf(name)],
-      tools.signal,
-      wholeDiskMs,
-    );
+    // The command only waits. The process that serves the disk copies it, and touches the marker as it goes.
+    using stall = createDeadline(systemClock, wholeDiskMs, 'waiting for the copy to progress', tools.signal);
+    let touchedMs: number | undefined;
+    const check = (): void => {
+      const { mtimeMs } = statSync(marker, { throwIfNoEntry: false }) ?? {};
+      if (mtimeMs === undefined || mtimeMs === touchedMs) return;
+      touchedMs = mtimeMs;
+      stall.renew();
+      how?.onFixed?.();
+    };
+    await tools.files
+      .run(nfsProgram, [live.place, 'snapshot', tools.pathOf(name)], stall.signal, Infinity)
+      .finally(repeat(systemClock, () => markerCheckMs, check));
     return true;
   }
 

@@ -1,7 +1,6 @@
 import { humanizeBytes } from '../../../../api/formats/quantity.ts';
 import { createDeadline } from '../../../../base/deadline.ts';
 import { HostError } from '../../../exec/host-error.ts';
-import type { ReportProgress } from '../../../jobs.ts';
 import { ignoreRefusal } from '../change-machine.ts';
 import type { MachineTools } from '../machine-tools.ts';
 import { lookMs } from './migration.ts';
@@ -10,11 +9,14 @@ const tidyMs = 30_000;
 // The limit of the mirror's in-flight data. The guest's pause begins by waiting for that data.
 const mirrorBytes = 4 * 1024 ** 2;
 
+/** `isHeadway` is false once the job only follows the guest's writes, which could go on for ever. */
+type ReportMirror = (text: string, isHeadway: boolean) => void;
+
 /** Copies the root disk to the NBD server on the stream `mirror`. Returns when the mirror only has to follow new writes. */
 export async function startMirror(
   tools: MachineTools,
   signal: AbortSignal,
-  report: ReportProgress,
+  report: ReportMirror,
 ): Promise<void> {
   const { monitor } = tools;
   const server = { type: 'fd', str: 'mirror' };
@@ -39,8 +41,10 @@ export async function awaitMirror(
   { clock, monitor }: MachineTools,
   wanted: 'concluded' | 'ready',
   signal: AbortSignal,
-  report?: ReportProgress,
+  report?: ReportMirror,
 ): Promise<void> {
+  let copiedBytes = 0;
+  let mostLeftBytes = 0;
   for (;;) {
     const [{ status, error, len, offset } = { error: 'the job is gone' }] = await monitor.list(
       'query-block-jobs',
@@ -50,7 +54,11 @@ export async function awaitMirror(
     if (typeof error === 'string')
       throw new HostError('CommandFailed', `copying the disk: ${error.slice(0, 500)}`);
     if (status === wanted) return;
-    report?.(`${humanizeBytes(Number(len) - Number(offset))} of the disk left`);
+    const leftBytes = Number(len) - Number(offset);
+    mostLeftBytes = Math.max(mostLeftBytes, leftBytes);
+    const isHeadway = Number(offset) > copiedBytes && copiedBytes < mostLeftBytes;
+    copiedBytes = Number(offset);
+    report?.(`${humanizeBytes(leftBytes)} of the disk left`, isHeadway);
     await clock.sleep(lookMs, signal);
   }
 }

@@ -1,4 +1,5 @@
-import { createDeadline } from '../../../../base/deadline.ts';
+import { streamStallMs } from '../../../../api/storage/disk-work.ts';
+import { createDeadline, renewWithEach } from '../../../../base/deadline.ts';
 import { HostError } from '../../../exec/host-error.ts';
 import { inJail } from '../../../exec/jail.ts';
 import { withRevert } from '../../../exec/revert.ts';
@@ -15,7 +16,6 @@ import { awaitMigration, beginReceiving, beginSending, pourMemory } from './migr
 // Saved memory is two files beside the disk, so that it is part of snapshots and moves. It matches that disk
 // only until the guest runs again, so "memory.json" is written last, and removed before the guest resumes.
 
-const copyMs = 60 * 60_000;
 const maxLayoutBytes = 65_536;
 
 /** The VM must be paused, and stays paused. */
@@ -54,7 +54,7 @@ async function writeMemory(
   parent: AbortSignal,
 ): Promise<void> {
   const { spec } = run.start;
-  using deadline = createDeadline(tools.clock, copyMs, 'saving the memory', parent);
+  using deadline = createDeadline(tools.clock, streamStallMs, 'saving the memory', parent);
   const { signal } = deadline;
   const jail = await findJail(tools, spec, signal);
   const layout = JSON.stringify(await readLayout(tools, run, signal));
@@ -64,7 +64,7 @@ async function writeMemory(
       ...inJail(jail, ['dd', 'of=memory', 'bs=1M', 'conv=fsync', 'status=none']),
       doing: 'saving the memory',
     };
-    await feedCommand(tools.sessions, write, () => stream, signal);
+    await feedCommand(tools.sessions, write, () => renewWithEach<Buffer>(deadline, stream), signal);
   } finally {
     stream.destroy();
   }
@@ -96,7 +96,7 @@ export async function loadMemory(
   if (layout?.uid !== spec.uid) return undefined;
   const misfit = await findMisfitHere(tools, layout, spec, parent);
   if (misfit !== undefined) throw new HostError('NotSupported', misfit);
-  using deadline = createDeadline(tools.clock, copyMs, 'loading the memory', parent);
+  using deadline = createDeadline(tools.clock, streamStallMs, 'loading the memory', parent);
   const { signal } = deadline;
   const state = { spec, slots: layout.slots };
   const start = await launchMachine(tools, state, signal, layout);
@@ -104,7 +104,10 @@ export async function loadMemory(
     ...inJail(await findJail(tools, spec, signal), ['cat', 'memory']),
     doing: 'loading the memory',
   };
-  await pourMemory(readCommand(tools.sessions, read, signal), await beginReceiving(tools, signal));
+  await pourMemory(
+    renewWithEach(deadline, readCommand(tools.sessions, read, signal)),
+    await beginReceiving(tools, signal),
+  );
   await awaitMigration(tools, signal);
   return { ...state, start };
 }

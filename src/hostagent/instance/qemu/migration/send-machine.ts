@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { PassThrough } from 'node:stream';
 import type { Clock } from '../../../../base/clock.ts';
-import { createDeadline } from '../../../../base/deadline.ts';
+import { createDeadline, type Deadline } from '../../../../base/deadline.ts';
 import { orAborted } from '../../../../base/or-aborted.ts';
 import type { ReportProgress } from '../../../jobs.ts';
 import type { LiveTarget } from '../../driver.ts';
@@ -14,7 +14,8 @@ import { endMirror, giveUpSending, startMirror } from './mirror.ts';
 import { takeBack } from './saved-memory.ts';
 import { openWindow, type Window } from './window.ts';
 
-const longestMs = 12 * 3_600_000;
+/** How long a move may take to catch up with the guest, after the first copy of its disk. */
+const catchUpMs = 12 * 3_600_000;
 const reportEveryMs = 1_000;
 const pausing = 'it was paused, as migration.maxPauseMilliseconds requires';
 
@@ -60,12 +61,12 @@ export async function* sendMachine(
   const over = new AbortController();
   using deadline = createDeadline(
     tools.clock,
-    longestMs,
+    catchUpMs,
     'moving a running VM',
     AbortSignal.any([parent, over.signal]),
   );
   const frames = new PassThrough();
-  const sent = send(tools, run, { ...sending, frames }, deadline.signal).then(
+  const sent = send(tools, run, { ...sending, frames }, deadline).then(
     () => frames.end(),
     (error: unknown) => frames.destroy(error as Error),
   ); // only Errors are thrown here
@@ -86,8 +87,9 @@ async function send(
   tools: MachineTools,
   run: Required<MachineState>,
   { answers, frames, isDiskShared = false, limits, onPaused }: Sending & { readonly frames: PassThrough },
-  signal: AbortSignal,
+  deadline: Deadline,
 ): Promise<void> {
+  const { signal } = deadline;
   const { clock, monitor } = tools;
   const say = (kind: Frame['kind'], text: string): boolean =>
     frames.write(formatFrame({ kind, bytes: Buffer.from(text) }));
@@ -116,7 +118,10 @@ async function send(
   if (!isDiskShared) {
     const disk = answers.pipe(await monitor.openStream('mirror', signal));
     pass('disk', disk).catch(() => undefined); // the mirror job reports the failure
-    await startMirror(tools, signal, report);
+    await startMirror(tools, signal, (text, isHeadway) => {
+      if (isHeadway) deadline.renew();
+      report(text);
+    });
   }
 
   // Under TCG the guest is paused first, because memory modules and huge pages cannot have the size that
