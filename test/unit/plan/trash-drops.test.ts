@@ -14,10 +14,7 @@ function plan(poolSpec, spec) {
   const members = [{ name: 'n1', totalBytes: 100 * gib, usedBytes: 80 * gib }];
   before.put(resources.storagePools, buildPool('local', { spec: poolSpec, status: { members } }));
   before.put(resources.images, buildImage('large', { status: { sizeBytes: 12 * gib } }));
-  before.put(
-    resources.storageVolumes,
-    buildVolume('data', { spec: { pool: 'local' }, status: { member: 'n1' } }),
-  );
+  before.put(resources.storageVolumes, buildVolume('data', { member: 'n1' }));
   before.put(resources.snapshots, {
     metadata: { namespace: 'default', name: 'monday' },
     spec: { of: { kind: 'StorageVolume', name: 'data' } },
@@ -28,10 +25,10 @@ function plan(poolSpec, spec) {
   }));
   for (const item of items) before.put(resources.trashItems, item);
   const scenario = new Scenario(new OverlayStore(before.store), 0);
-  scenario.put(
-    resources.storageVolumes,
-    buildVolume('new', { spec: { pool: 'local', member: 'n1', ...spec } }),
-  );
+  scenario.put(resources.storageVolumes, {
+    ...buildVolume('new'),
+    spec: { pool: 'local', member: 'n1', ...spec },
+  });
   followTrashDrops(scenario);
   return items
     .map(({ metadata }) => scenario.effectsOf(resources.trashItems, metadata)[0]?.type ?? 'kept')
