@@ -796,6 +796,13 @@ spec:
                       firewall:
                         description: Which of this network's traffic a host firewall drops, and how to fix that.
                         type: string
+                      probing:
+                        description: This member's first probes of its tunnels have not ended.
+                        type: boolean
+                      probeAddress:
+                        description: For OVN, the address at which this member responds to probes through the tunnels.
+                        type: string
+                        maxLength: 39
                       unreachable:
                         description: The members that this one's probes do not reach through the tunnels, whether or not they are online.
                         type: array

@@ -519,6 +519,14 @@ export interface NetworkStatusMember {
    */
   firewall?: string | undefined;
   /**
+   * This member's first probes of its tunnels have not ended.
+   */
+  probing?: boolean | undefined;
+  /**
+   * For OVN, the address at which this member responds to probes through the tunnels.
+   */
+  probeAddress?: string | undefined;
+  /**
    * The members that this one's probes do not reach through the tunnels, whether or not they are online.
    */
   unreachable?: NetworkStatusMemberUnreachable[] | undefined;

@@ -56,6 +56,12 @@ export function watchServices(
   signal.addEventListener('abort', () => watchers.delete(watcher), { once: true });
 }
 
+/** Keeps an exit that is requested in another way than by `stopService` from being reported. */
+export async function expectExit(service: Service): Promise<void> {
+  const found = await findService(service);
+  if (found !== undefined) stopped.set(service.pidFile, found.pid);
+}
+
 /**
  * Resolves when the process has exited and freed its sockets. SIGTERM is sent once, as some daemons skip cleanup
  * on a second.

@@ -52,9 +52,16 @@ export function createNetworkLoop(
       const problem = spec.tunnel?.outerRemotes && tunnels.findProblem();
       if (problem !== undefined) throw new HostError('NotSupported', `encrypting the tunnels: ${problem}`);
       const told = stored.status?.members?.find(({ name }) => name === deps.memberName);
-      const { unreachable, isOpen = unreachable === undefined } = tunnels.findReport(spec.name) ?? {
-        unreachable: spec.tunnel && told?.unreachable,
+      const chassis = isOvn(stored) ? host.ovn?.state : undefined;
+      const probeAddress = chassis?.kind === 'up' ? chassis.probeAddress : undefined;
+      const isProbed = host.hasKernel === true && (spec.tunnel ?? probeAddress) !== undefined;
+      const report = tunnels.findReport(spec.name);
+      // After a restart of musterd, the earlier result stands until the next probes have ended.
+      const { unreachable, isOpen = unreachable === undefined } = report ?? {
+        unreachable: isProbed ? told?.unreachable : undefined,
       };
+      const probing =
+        isProbed && report === undefined && (told?.state !== 'Created' || told.probing === true);
       // What the rules seem to say of a tunnel does not count while its packets pass.
       const { tunnel: _open, ...local } = spec;
       const firewall =
@@ -64,6 +71,8 @@ export function createNetworkLoop(
       return {
         ...(firewall === undefined ? {} : { firewall }),
         ...(bgpPeers && { bgpPeers }),
+        ...(probing && { probing }),
+        ...(probeAddress !== undefined && { probeAddress }),
         ...(unreachable && { unreachable }),
         ...(missing.length > 0 && { message: `cannot restore ${listSome(missing.map(({ what }) => what))}` }),
       };

@@ -3,6 +3,7 @@ import type { Network, NetworkStatusMember } from '../../api/generated/network.t
 import { isCreatedOn } from '../../api/is-created-on.ts';
 import { clusterName } from '../../api/names.ts';
 import { hasTunnels } from '../../api/network/network.ts';
+import { isOvn } from '../../api/network/ovn.ts';
 import { mayTearDown } from '../../api/pending-deletion.ts';
 import { linkLocalAddress } from '../../base/net/eui64.ts';
 import { ownKeys } from '../../runtime/key-stream.ts';
@@ -11,6 +12,7 @@ import type { HostAgentDeps } from '../host-agent-deps.ts';
 import type { AgentInformers } from '../informers.ts';
 import { buildNetworkSpec } from '../network/build-network-spec.ts';
 import { explainTunnel, probeTunnel } from '../network/probe-tunnel.ts';
+import { geneveOptionBytes, probeBridge } from '../ovn/probe-bridge.ts';
 import { queueOf } from './loop.ts';
 
 export interface TunnelReport {
@@ -24,7 +26,7 @@ const brokenMs = 3_000;
 
 const isOtherMesh = differsIn(({ metadata, status }: Network) => [
   metadata.generation,
-  status?.members?.map(({ name, state }) => [name, state]),
+  status?.members?.map(({ name, probeAddress, state }) => [name, probeAddress, state]),
 ]);
 
 /** Probes the tunnels to the other members. `wake` is called with a network whose result has changed. */
@@ -38,18 +40,14 @@ export function createTunnelLoop(
 
   async function probe(network: Network, signal: AbortSignal): Promise<TunnelReport> {
     const spec = buildNetworkSpec(network, memberName, clusters.get(clusterName));
-    const peers = (network.status?.nodes ?? []).filter(
+    const link = isOvn(network) ? { interface: probeBridge, mtu: spec.mtu + geneveOptionBytes } : spec;
+    const peers = listTargets(network).filter(
       ({ name }) => name !== memberName && isCreatedOn(network, name),
     );
     const results = await Promise.all(
-      peers.map(async ({ name, hwaddr, ipv4Address }) => ({
+      peers.map(async ({ name, address }) => ({
         member: name,
-        result: await probeTunnel(
-          { clock, commands: host.commands },
-          spec,
-          ipv4Address ?? linkLocalAddress(hwaddr),
-          signal,
-        ),
+        result: await probeTunnel({ clock, commands: host.commands }, link, address, signal),
       })),
     );
     const unreachable = results.flatMap(({ member, result }) =>
@@ -66,7 +64,7 @@ export function createTunnelLoop(
     if (
       host.hasKernel !== true ||
       network === undefined ||
-      !hasTunnels(network) ||
+      !listTargets(network).some((one) => one.name === memberName) ||
       !isCreatedOn(network, memberName) ||
       mayTearDown(network)
     ) {
@@ -79,4 +77,15 @@ export function createTunnelLoop(
     return { recheckMs: report.unreachable === undefined ? healthyMs : brokenMs };
   });
   return { queue, keys: ownKeys(networks, isOtherMesh), findReport: (name: string) => reports.get(name) };
+}
+
+/** Returns the members that respond to probes. */
+function listTargets(network: Network): readonly { readonly name: string; readonly address: string }[] {
+  const { members = [], nodes = [] } = network.status ?? {};
+  return hasTunnels(network)
+    ? nodes.map(({ name, hwaddr, ipv4Address }) => ({
+        name,
+        address: ipv4Address ?? linkLocalAddress(hwaddr),
+      }))
+    : members.flatMap(({ name, probeAddress: address }) => (address === undefined ? [] : { name, address }));
 }

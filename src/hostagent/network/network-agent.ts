@@ -46,7 +46,7 @@ export interface NetworkAgentDeps extends AgentTools {
     stored: Network,
     spec: NetworkSpec,
     signal: AbortSignal,
-  ) => Promise<Pick<NetworkStatusMember, 'bgpPeers' | 'firewall' | 'message' | 'unreachable'>>;
+  ) => Promise<Omit<NetworkStatusMember, 'name' | 'state'>>;
   /** Whether a local instance runs with a port on this bridge, whether or not the API knows it. */
   readonly hasPortsOn: (bridge: string, signal: AbortSignal) => Promise<boolean>;
 }

@@ -1,4 +1,5 @@
 import { createSocket } from 'node:dgram';
+import { genevePort } from '../../api/network/ovn.ts';
 import type { Clock } from '../../base/clock.ts';
 import { orAborted } from '../../base/or-aborted.ts';
 import { systemCodeOf } from '../../base/system-code-of.ts';
@@ -22,7 +23,7 @@ const attempts = 3;
 /** Sends packets of the network's full MTU to another member's address on the bridge. */
 export async function probeTunnel(
   deps: ProbeDeps,
-  network: NetworkSpec,
+  network: Pick<NetworkSpec, 'interface' | 'mtu'>,
   address: string,
   signal: AbortSignal,
 ): Promise<TunnelResult> {
@@ -48,7 +49,12 @@ export async function probeTunnel(
 async function send(clock: Clock, address: string, bytes: number, signal: AbortSignal): Promise<boolean> {
   signal.throwIfAborted();
   const answer = Promise.withResolvers<boolean>();
-  const socket = createSocket(address.includes(':') ? 'udp6' : 'udp4');
+  const family = address.includes(':') ? 6 : 4;
+  // Node's own lookup drops the interface from an address if its name has an underscore.
+  const socket = createSocket({
+    type: `udp${family}`,
+    lookup: (name, _options, done) => process.nextTick(done, null, name, family),
+  });
   socket.on('error', (error) => {
     if (systemCodeOf(error) === 'ECONNREFUSED') answer.resolve(true);
   });
@@ -67,7 +73,7 @@ async function send(clock: Clock, address: string, bytes: number, signal: AbortS
 export function explainTunnel(result: 'blocked' | 'tooLarge', { mtu, tunnel }: NetworkSpec): string {
   if (result === 'tooLarge')
     return `packets of ${mtu} bytes are lost, and small ones pass; lower spec.bridge.mtu, or raise the MTU between the hosts`;
-  const own = tunnel?.protocol === 'gre' ? 'GRE (IP protocol 47)' : `UDP port ${tunnel?.port ?? ''}`;
+  const own = tunnel?.protocol === 'gre' ? 'GRE (IP protocol 47)' : `UDP port ${tunnel?.port ?? genevePort}`;
   const traffic =
     tunnel?.wireGuardPort === undefined
       ? own

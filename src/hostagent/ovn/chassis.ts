@@ -1,8 +1,9 @@
 import { randomBytes } from 'node:crypto';
 import { physicalName } from '../../api/network/ovn.ts';
 import { HostError } from '../exec/host-error.ts';
+import { expectExit } from '../exec/service.ts';
 import type { TlsFiles } from './credentials.ts';
-import { control, findDaemon, ensureDaemon, stopDaemon, type OvnTools } from './daemons.ts';
+import { control, findDaemon, ensureDaemon, stopDaemon, type OvnTools, serviceOf } from './daemons.ts';
 import { findHostDaemon, formatMarks, integrationBridge, type Switch } from './open-switch.ts';
 
 export interface DesiredChassis {
@@ -92,6 +93,7 @@ export async function reconcileChassis(
 export async function removeChassis(tools: OvnTools, vswitch: Switch, signal: AbortSignal): Promise<void> {
   // On `exit`, ovn-controller removes its chassis from the database. That may be unreachable, so the wait is short.
   if ((await findDaemon(tools, 'controller')) !== undefined) {
+    await expectExit(serviceOf(tools, 'controller'));
     await control(tools, 'controller', ['exit'], signal).catch(() => signal.throwIfAborted());
     for (let left = 10; left > 0 && (await findDaemon(tools, 'controller')) !== undefined; left -= 1)
       await tools.clock.sleep(100, signal);

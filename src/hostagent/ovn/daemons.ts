@@ -66,7 +66,7 @@ export async function stopDaemon(tools: OvnTools, name: string, signal: AbortSig
   await rm(service.pidFile, { force: true });
 }
 
-function serviceOf({ directory }: OvnTools, name: string): Service {
+export function serviceOf({ directory }: OvnTools, name: string): Service {
   const pidFile = join(directory, `${name}.pid`);
   return { program: name, pidFile, mark: `--pidfile=${pidFile}` };
 }

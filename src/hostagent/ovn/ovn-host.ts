@@ -1,6 +1,7 @@
 import { mkdir, rm } from 'node:fs/promises';
 import { geneveBytes } from '../../api/defaults.ts';
 import type { MemberStatusOvn } from '../../api/generated/member.ts';
+import { describeError } from '../../base/describe-error.ts';
 import { isThere } from '../../base/is-there.ts';
 import { canonicalIp } from '../../base/net/canonical-ip.ts';
 import { readOnce } from '../../base/read-once.ts';
@@ -23,6 +24,7 @@ import {
   switchDaemons,
   type Switch,
 } from './open-switch.ts';
+import { keepProbeBridge, probeBridge, removeProbeBridge } from './probe-bridge.ts';
 import {
   buildDetour,
   buildTunnelGuard,
@@ -43,7 +45,13 @@ export interface DesiredHost extends Omit<DesiredChassis, 'mappings'> {
 export type ChassisState =
   | { readonly kind: 'waiting' | 'failed'; readonly message: string }
   /** `revision` changes when the networks' ports may need repair. */
-  | { readonly kind: 'up'; readonly vswitch: Switch; readonly largestMtu: number; readonly revision: string };
+  | {
+      readonly kind: 'up';
+      readonly vswitch: Switch;
+      readonly largestMtu: number;
+      readonly probeAddress?: string | undefined;
+      readonly revision: string;
+    };
 
 /** This host as an OVN chassis. Only the OVN agent changes it; the network driver reads `state`. */
 export class OvnHost {
@@ -115,18 +123,25 @@ export class OvnHost {
     );
     const chassis = await reconcileChassis(tools, vswitch, { ...desired, mappings }, signal);
     const largestMtu = underlay.mtu - geneveBytes - (address.includes(':') ? 20 : 0);
+    const messages = [...problems];
+    const probeAddress = await keepProbeBridge(
+      { commands, vswitch, link: links.get(probeBridge) },
+      { ...desired, largestMtu },
+      signal,
+    ).catch((error: unknown) => void messages.push(`cannot probe its tunnels: ${describeError(error)}`));
     this.state = {
       kind: 'up',
+      probeAddress,
       vswitch,
       largestMtu,
-      revision: `${vswitch.pid} ${this.#guardsLoaded} ${largestMtu}`,
+      revision: `${vswitch.pid} ${this.#guardsLoaded} ${largestMtu} ${probeAddress ?? ''}`,
     };
     return {
       chassis,
       datapath: isUserspace ? 'Userspace' : 'Kernel',
       tunnelAddress: address,
       uplinks: [...working],
-      message: problems.length === 0 ? undefined : problems.join('; '),
+      message: messages.length === 0 ? undefined : messages.join('; '),
     };
   }
 
@@ -159,11 +174,12 @@ export class OvnHost {
     const { commands, directory } = tools;
     this.state = { kind: 'waiting', message: 'waiting for OVN to start' };
     if (!(await isThere(directory))) return;
-    await keptStateOf(commands).release(detourTable);
+    for (const key of [detourTable, probeBridge]) await keptStateOf(commands).release(key);
     // The switch's interfaces outlive its daemons, so the switch is started temporarily to remove them.
     if ((await findProgram('ovs-vswitchd')) !== undefined) {
       const vswitch = await this.openSwitch(signal, { isTemporary: true });
       await removeChassis(tools, vswitch, signal);
+      await removeProbeBridge(vswitch, signal);
       await reconcileUplinks(
         { commands, vswitch, links: await listLinks(commands, signal), tables: new Map() },
         [],

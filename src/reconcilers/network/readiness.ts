@@ -18,6 +18,9 @@ export const readiness: Step<Draft<Network>, ReadyDeps> = {
     const outcome = createdOnMembers(members, online, draft.metadata.generation);
     const cut = describeCutPairs(members, online);
     if (outcome.kind === 'settled' && cut !== undefined) return blocked('TunnelBlocked', cut);
+    const probing = members.filter((one) => one.probing === true && online.includes(one.name));
+    if (outcome.kind === 'settled' && probing.length > 0)
+      return blocked('Creating', `probing the tunnels of ${enumerate(probing.map(({ name }) => name))}`);
     const walled = members.filter(({ firewall }) => firewall !== undefined).map(({ name }) => name);
     if (outcome.kind !== 'settled' || walled.length === 0) return outcome;
     return {

@@ -16,6 +16,8 @@ import { previousCommit } from '../../support/bare-hosts/previous-release.ts';
 const harmless: Readonly<Record<string, string>> = {
   'Cluster.spec.upgradeHold': 'it only ends a hold, which needs a leader of this release',
   'Cluster.status.upgradeHold': 'clients compare it with the Members',
+  'Network.status.members.*.probeAddress': 'it only describes a tunnel',
+  'Network.status.members.*.probing': 'it only describes a tunnel',
   'Network.status.members.*.unreachable': 'it only describes a tunnel',
   'Member.status.featureLevels.since': 'the previous release removes it',
   ...Object.fromEntries(
