@@ -42,6 +42,7 @@ export async function runHostAgent(deps: HostAgentDeps, signal: AbortSignal): Pr
   // deleted instance.
   if (hasFeature(clusters.get(clusterName)?.status, 'trash'))
     await orAborted(informers.trash.synced, signal).catch(() => undefined);
+  await deps.onSynced?.();
   if (signal.aborted) return;
   await Promise.all([
     runBetweenShutdowns(deps, informers, (until) => runLoops(deps, informers, until), signal),

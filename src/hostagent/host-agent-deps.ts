@@ -28,6 +28,8 @@ export interface HostAgentDeps extends AgentTools {
   readonly databaseDisk?: DatabaseDisk;
   /** Called once the status of this host's instances has been verified: all that are reported as running do run. */
   readonly onStatusVerified?: () => void;
+  /** Awaited once the API has responded, before the agent changes anything. */
+  readonly onSynced?: () => Promise<void>;
   /** Receives the agent's view of the pools, which stays available without quorum. */
   readonly sharePools?: (pools: AgentInformers['pools']) => void;
 }

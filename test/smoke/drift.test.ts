@@ -1,10 +1,11 @@
 import assert from 'node:assert/strict';
+import { readFileSync, statSync } from 'node:fs';
 import { findCondition } from '../../src/api/conditions.ts';
 import { instances, networks } from '../../src/api/generated/resources.ts';
 import { usePrompt } from '../support/clients/prompt.ts';
 import { clusterTimeoutMs, useTestCluster } from '../support/cluster.ts';
 import { checkDrift } from '../support/drift/check-drift.ts';
-import { type HostFacts, listHostFacts, runOnHost } from '../support/drift/host-facts.ts';
+import { type HostFacts, listHostFacts, runOnHost, describeFirstHost } from '../support/drift/host-facts.ts';
 import { eventually } from '../support/eventually.ts';
 import { applyImage } from '../support/workloads/instances.ts';
 import { applyNetwork } from '../support/workloads/networks.ts';
@@ -14,6 +15,7 @@ describe('smoke: a host that others change', function () {
   this.bail(true); // each case continues from the previous one
   const cluster = useTestCluster({ name: 'drift', subnet: 118, members: 2, prepare: applyImage });
   const { attempt, inside, muster } = usePrompt(cluster);
+  const host = () => describeFirstHost(cluster());
   const onHost = (script: string, member = 1) => runOnHost(cluster(), script, member);
   const untilEvent = (target: string, wanted: RegExp) =>
     eventually(`the Event of ${target}`, 60_000, async () =>
@@ -31,7 +33,7 @@ describe('smoke: a host that others change', function () {
   let before: HostFacts;
 
   it('restores each thing that a network, an ACL and an instance have set', async () => {
-    before = await listHostFacts(cluster(), []);
+    before = await listHostFacts(host(), []);
     await applyNetwork(cluster(), 'wide', { type: 'bridge', bridge: { mode: 'vxlan' } });
     await cluster().apply({
       apiVersion: networks.apiVersion,
@@ -40,7 +42,7 @@ describe('smoke: a host that others change', function () {
       spec: { instanceSelector: {}, ingress: { defaultAction: 'Drop' } },
     });
     await muster('launch busybox db --network wide --target n1');
-    const ran = await checkDrift(cluster(), { before, guests: ['db'] });
+    const ran = await checkDrift(host(), { before, guests: ['db'] });
     for (const kind of [
       'nft flush chain',
       'route delete',
@@ -59,7 +61,7 @@ describe('smoke: a host that others change', function () {
   it('restores the rules and the ports while another step of the network fails', async () => {
     await patchNetwork({ members: [{ name: 'n1', externalInterfaces: ['missing0'] }] });
     await untilNetworkSays(/missing0/);
-    await checkDrift(cluster(), { before, only: /^(table|interface|process) | has master /, reporter: 'db' });
+    await checkDrift(host(), { before, only: /^(table|interface|process) | has master /, reporter: 'db' });
     await patchNetwork({ members: null });
     await muster('delete --force --purge db');
     await cluster().kubectl(['delete', 'networkacl', 'closed']);
@@ -141,5 +143,25 @@ describe('smoke: a host that others change', function () {
       (await cluster().tryKubectl(['get', '--as=reader', '--raw', path])).stderr,
       /cannot create instances\/exec/,
     );
+  });
+
+  it('keeps its rules after a restart without a leader', async () => {
+    await muster('launch busybox alone --target n2');
+    const [first, second] = [1, 2].map((number) => cluster().lab.member(number));
+    const listRules = async () => (await onHost('nft --stateless list ruleset', 2)).split('\n').toSorted();
+    await Promise.all([first, second].map((member) => cluster().kill(member)));
+    const rules = await listRules();
+    assert.match(rules.join(), /table netdev muster/);
+    const { size } = statSync(second.logFile);
+    const started = cluster().lab.start(second);
+    await eventually('its start', 60_000, () =>
+      assert.match(
+        readFileSync(second.logFile).subarray(size).toString(),
+        /keeping the present nftables rules|the host agent started/,
+      ),
+    );
+    await onHost('nft flush ruleset', 2);
+    await eventually('its rules', 20_000, async () => assert.deepEqual(await listRules(), rules));
+    await Promise.all([started, cluster().lab.start(first)]);
   });
 });

@@ -17,6 +17,7 @@ import type { PeerDirectory } from '../../consensus/membership/membership.ts';
 import { createDeadline } from '../../base/deadline.ts';
 import type { Clock } from '../../base/clock.ts';
 import { runHostAgent } from '../../hostagent/agent.ts';
+import { holdTables } from '../../hostagent/drift/hold-tables.ts';
 import type { HostAgentDeps as AgentDeps } from '../../hostagent/host-agent-deps.ts';
 import type { RunHook } from '../../controllers/healing/fence-agents.ts';
 import { runHook } from '../../hostagent/exec/run-hook.ts';
@@ -179,6 +180,15 @@ export function openHostAgent(context: MemberContext): HostAgentPart {
         throw error;
       }));
       const either = AbortSignal.any([signal, stopping.signal]);
+      const connected = new AbortController();
+      const holding =
+        host.hasKernel &&
+        holdTables({ ...context, commands: broker }, AbortSignal.any([either, connected.signal]));
+      const onSynced = async (): Promise<void> => {
+        connected.abort();
+        await holding;
+      };
+      await using _ = { [Symbol.asyncDispose]: onSynced };
       await waitForKinds(context, deps.clusterApi, either);
       if (isAborted(either)) return;
       // Sessions get a separate recorder, so that many exec commands cannot exhaust an instance's Event rate limit.
@@ -188,7 +198,13 @@ export function openHostAgent(context: MemberContext): HostAgentPart {
           runAgent(
             context,
             deps,
-            { host, uploads, onStatusVerified: gate.open, sharePools: (pools) => (held.pools = pools) },
+            {
+              host,
+              uploads,
+              onSynced,
+              onStatusVerified: gate.open,
+              sharePools: (pools) => (held.pools = pools),
+            },
             until,
           ),
         (until) => sessionEvents.run(until),
@@ -268,7 +284,7 @@ function openSurroundings({ identity }: MemberContext, deps: HostAgentDeps): Sur
 async function runAgent(
   context: MemberContext,
   { clusterApi, endpoint, peers, disk, reports }: HostAgentDeps,
-  own: Pick<AgentDeps, 'host' | 'onStatusVerified' | 'sharePools' | 'uploads'>,
+  own: Pick<AgentDeps, 'host' | 'onStatusVerified' | 'onSynced' | 'sharePools' | 'uploads'>,
   signal: AbortSignal,
 ): Promise<void> {
   const { clock, random, version, featureLevels, config } = context;

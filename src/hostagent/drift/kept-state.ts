@@ -45,6 +45,8 @@ export class KeptState {
   readonly #missing = new Map<string, Missing>();
   /** By key: what the last fix has left unmet. Repeating that fix at once could cause its own next event. */
   readonly #futile = new Map<string, string>();
+  /** By key: what a fix has run for, until it is reported. The key may be suspended before that. */
+  readonly #fixed = new Map<string, ReadonlySet<string>>();
   readonly #baselines = new Map<string, Map<string, Baseline>>();
   readonly #turns = new Turns();
 
@@ -92,7 +94,8 @@ export class KeptState {
   }
 
   #forget(key: string): void {
-    for (const byKey of [this.#wanted, this.#missing, this.#futile, this.#baselines]) byKey.delete(key);
+    for (const byKey of [this.#wanted, this.#missing, this.#futile, this.#fixed, this.#baselines])
+      byKey.delete(key);
   }
 
   /** Returns the keys that have such an expectation. */
@@ -168,6 +171,7 @@ export class KeptState {
         !this.#applies(key, wanted)
       )
         return;
+      this.#fixed.set(key, listNames(unmet));
       // A line that fails does not stop the others, and shows in the comparison that follows.
       await this.#commands
         .run(
@@ -203,8 +207,10 @@ export class KeptState {
     );
     const repaired = earlier
       .union(listNames(found))
+      .union(this.#fixed.get(key) ?? new Set<string>())
       .intersection(listNames(checked.flat()))
       .difference(listNames(left));
+    this.#fixed.delete(key);
     if (repaired.size > 0) this.listener?.onRepaired(owner, [...repaired]);
     if (earlier.symmetricDifference(listNames(left)).size > 0) this.listener?.onMissing(owner);
   }

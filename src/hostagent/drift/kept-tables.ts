@@ -14,6 +14,8 @@ import {
 interface Kept extends WantedTable {
   /** An earlier version may stay in the kernel, as that of a NIC which is still on its former network. */
   isPending: boolean;
+  /** A pending version, which takes this one's place once something else has loaded it. */
+  next?: Kept | undefined;
   /** The digest of what the kernel lists for this text. */
   listed?: string;
 }
@@ -72,12 +74,25 @@ export class KeptTables {
       const table = tables.find((one) => one.name === name);
       const known = this.#tables.get(name);
       if (table === undefined) this.#tables.delete(name);
-      else if (known?.text === table.text) known.isPending &&= isPending;
+      else if (known?.text === table.text) {
+        known.isPending &&= isPending;
+        known.next = undefined;
+      } else if (isPending && known?.isPending === false) known.next = { ...table, isPending };
       else {
         this.#tables.set(name, { ...table, isPending });
         this.onKept?.(name);
       }
     }
+  }
+
+  /** Keeps Muster's tables as the kernel has them now. A table that a process owns cannot be changed anyway. */
+  async adopt(signal: AbortSignal): Promise<void> {
+    const names = (await this.#run('nft', ['list', 'tables'], '', signal)).match(
+      /(?<=^table )\S+ muster\S*/gm,
+    );
+    for (const [name, listing] of await this.#listTables(names?.map((one) => ({ name: one })) ?? [], signal))
+      if (names?.includes(name) === true && !listing.includes('flags owner'))
+        this.keep(`table ${name}\ndelete table ${name}\n${listing}\n`, { isPending: true });
   }
 
   list(): readonly string[] {
@@ -123,6 +138,11 @@ export class KeptTables {
       const listing = listings.get(table.name);
       if (listing === undefined) return true;
       const marker = findMarker(listing);
+      if (table.next !== undefined && marker !== undefined && marker !== findMarker(table.text)) {
+        if (this.#isCurrent(table)) this.#tables.set(table.name, table.next);
+        this.onKept?.(table.name);
+        return false;
+      }
       if (marker !== findMarker(table.text)) return !table.isPending || marker === undefined;
       table.isPending = false;
       return table.listed !== undefined && table.listed !== digestListing(listing, table);
@@ -130,7 +150,10 @@ export class KeptTables {
   }
 
   /** The whole ruleset is not listed, because another firewall's sets can be huge. */
-  async #listTables(tables: readonly Kept[], signal: AbortSignal): Promise<ReadonlyMap<string, string>> {
+  async #listTables(
+    tables: readonly Pick<Kept, 'name'>[],
+    signal: AbortSignal,
+  ): Promise<ReadonlyMap<string, string>> {
     const list = (words: string): Promise<string> =>
       this.#run('nft', ['--stateless', `list ${words}`], '', signal);
     const existing = new Set(tables.length === 0 ? [] : (await list('tables')).split('\n'));

@@ -83,7 +83,7 @@ async function take(
 ): Promise<void> {
   if (step.action !== 'define') await kept?.suspend(hostName);
   await driver.apply(step, signal);
-  if (step.action === 'plug') kept?.baselinesOf(hostName).delete(step.device.id);
+  if (step.action === 'plug') kept?.baselinesOf(hostName).set(step.device.id, {});
   if (step.action === 'start') bootOrder.note(uidOf(stored), true);
   if (step.action === 'kill' && observed?.hasCrashed === true)
     events.record(stored, 'Warning', reasons.kill, 'was killed: QEMU could not continue');

@@ -95,6 +95,16 @@ export interface InstanceRun {
   readonly limits: readonly CgroupSetting[];
   /** The mount points in a container, by the ID of their device. */
   readonly mounts: ReadonlyMap<string, readonly string[]>;
+  readonly helpers?: readonly RunHelper[];
+}
+
+/** A process that serves a VM's device. */
+export interface RunHelper {
+  readonly what: string;
+  /** 0 if it has exited. */
+  readonly pid: number;
+  /** The ID of the device, if attaching it again restores the process. */
+  readonly device?: string;
 }
 
 /** Operations on a running VM's memory. Each rejects with `NotFound` for a container. */

@@ -1,7 +1,9 @@
 import { existsSync } from 'node:fs';
+import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { parentOn } from '../../api/network/parent-network.ts';
 import { sha256Hex } from '../../base/sha256-hex.ts';
+import { loadBaselines, saveBaselines } from '../drift/baseline-file.ts';
 import { readKernelFile } from '../exec/read-kernel-file.ts';
 import { expectLimits } from './expect-limits.ts';
 import type { ExpectationGroup, Baseline, Expectation } from '../drift/expectation.ts';
@@ -13,7 +15,10 @@ import type { Pass } from './pass.ts';
 import { applyPlan, type ApplyPlanDeps } from './apply-plan.ts';
 import { readNics } from './status/connectivity.ts';
 
-export type KeepRunningDeps = Uses<'driver' | 'kept' | 'memberName'> & { readonly portsDirectory: string };
+export type KeepRunningDeps = Uses<'driver' | 'kept' | 'memberName'> & {
+  readonly portsDirectory: string;
+  readonly containersDirectory: string;
+};
 
 /** Detaches the devices that the kernel has lost, so that the plan attaches them again. */
 export async function detachLostDevices(
@@ -51,10 +56,14 @@ export async function keepRunning(deps: KeepRunningDeps, pass: Pass, signal: Abo
     return kept.release(name);
   const owner = { kind: 'Instance', name } as const;
   const baselines = kept.baselinesOf(name);
+  const directory = join(deps.containersDirectory, name);
+  if (baselines.size === 0 && kept.ownerOf(name) === undefined) await loadBaselines(directory, baselines);
+  const thisRun = { 'first process': pid, 'start time': observed?.startedAtMs ?? 0 };
   const baselineOf = (device: string): Baseline => {
     const known = baselines.get(device);
     // A reboot from inside attaches every device again.
-    const baseline = known?.['first process'] === pid ? known : { 'first process': pid };
+    const baseline =
+      known !== undefined && isDeepStrictEqual(known, { ...known, ...thisRun }) ? known : { ...thisRun };
     baselines.set(device, baseline);
     return baseline;
   };
@@ -69,18 +78,31 @@ export async function keepRunning(deps: KeepRunningDeps, pass: Pass, signal: Abo
     const others =
       run === undefined
         ? []
-        : [expectMounts(pid, run.mounts, baselineOf), expectLimits(run.cgroups, hasLimits ? run.limits : [])];
-    // The link is gone as soon as the process exits, before it is reaped.
+        : [
+            expectMounts(pid, run.mounts, baselineOf),
+            expectLimits(run.cgroups, hasLimits ? run.limits : []),
+            (run.helpers ?? []).map((one) => ({ ...one, isMet: () => isRunning(one.pid) })),
+          ];
     kept.keep(name, {
       owner,
       version,
       groups: [...nics, ...others],
-      isActive: () => existsSync(`/proc/${pid}/ns/net`),
+      isActive: () => isRunning(pid),
     });
+    const hasDirectNic = runsWith.devices.some((one) => one.type === 'nic' && one.isDirect === true);
+    // The audit takes the baseline of such a NIC.
+    if (hasDirectNic) await kept.audit([name], signal);
+    if (hasDirectNic || run?.mounts.values().some((paths) => paths.length > 0) === true)
+      await saveBaselines(directory, baselines);
   }
   pass.missing = (await kept.recheck(owner, signal))
     .filter(({ isMinor }) => isMinor !== true)
     .map(({ what }) => what);
+}
+
+/** The link is gone as soon as the process exits, before it is reaped. */
+function isRunning(pid: number): boolean {
+  return existsSync(`/proc/${pid}/ns/net`);
 }
 
 /** A NIC whose change has not been applied yet is left out, because its scripts are already those of the change. */

@@ -68,6 +68,7 @@ export function createInstanceLoop(
     cephConfigFile: configFileOf(host.places.ceph),
     kept: host.hasKernel && keptStateOf(host.commands),
     portsDirectory: host.places.ports,
+    containersDirectory: host.places.instances,
     cgroupVersion: host.cgroupVersion,
     guard: host.guard,
     readHostBoot: readOnce(() => readHostBoot(host.places.records)),

@@ -75,6 +75,7 @@ function expectConnection(nic: AttachedNic): ExpectationGroup {
     case 'macvlan':
       return [
         ...expectParent(parent),
+        ...expectVlanInterface(nic),
         ...expectRelay(nic),
         ...[spec.id, relayOf(spec.id).link].flatMap(expectSilent),
       ];
@@ -248,7 +249,8 @@ function expectProxy(parent: string, address: string): ExpectationGroup {
 }
 
 /** The kernel deletes such a NIC inside its container together with its lower interface. */
-function expectDirect({ baseline, host, parent = '', type }: AttachedNic): ExpectationGroup {
+function expectDirect(nic: AttachedNic): ExpectationGroup {
+  const { baseline, host, parent = '', type } = nic;
   const vlan = host.nic?.vlan;
   if (type === 'physical' && vlan === undefined) return [];
   const lowers = vlan === undefined || type === 'physical' ? [parent] : [parent, vlanNameOf(parent, vlan)];
@@ -262,7 +264,33 @@ function expectDirect({ baseline, host, parent = '', type }: AttachedNic): Expec
       return index === (baseline[link] ??= index) || !links.has(parent);
     },
   }));
-  return [...stacked, ...expectParent(parent)];
+  return [...stacked, ...expectParent(parent), ...expectVlanInterface(nic)];
+}
+
+/** It is absent if the host has its own. If it is deleted, so is the NIC on it, whose repair creates both. */
+function expectVlanInterface(nic: AttachedNic): ExpectationGroup {
+  const { host, parent = '' } = nic;
+  if (host.nic?.vlan === undefined) return [];
+  const link = vlanNameOf(parent, host.nic.vlan);
+  const ifPresent =
+    (isMet: (own: Link, lower: Link | undefined) => boolean): Expectation['isMet'] =>
+    async (state) => {
+      const links = await state.links();
+      const own = links.get(link);
+      return own === undefined || isMet(own, links.get(parent));
+    };
+  const parentMtu = `$(ip -o link show dev ${quoteForShell(parent)} | grep -o 'mtu [0-9]*' | head -n 1)`;
+  return [
+    { ...expectUp(link), isMet: ifPresent(({ flags }) => flags.includes('UP')) },
+    {
+      what: `the MTU of ${link}`,
+      link,
+      isMinor: true,
+      isMet: ifPresent(({ mtu }, lower) => mtu === lower?.mtu),
+      fix: `ip link set dev ${link} ${parentMtu}`,
+    },
+    ...expectSilent(link),
+  ];
 }
 
 /** For an interface that has inherited its MTU when it was attached. A larger one does no harm, and a macvlan shrinks with its parent. */

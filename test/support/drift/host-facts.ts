@@ -3,6 +3,8 @@ import assert from 'node:assert/strict';
 import { globSync, readFileSync } from 'node:fs';
 import { basename } from 'node:path';
 import { findProcessesIn, findProcessesOf } from '../../../scripts/lab/processes.ts';
+import type { Instance } from '../../../src/api/generated/instance.ts';
+import { instances } from '../../../src/api/generated/resources.ts';
 import type { Link } from '../../../src/hostagent/network/list-links.ts';
 import type { TestCluster } from '../cluster.ts';
 
@@ -11,12 +13,18 @@ export type HostFacts = ReadonlyMap<string, readonly string[]>;
 type Fact = readonly [string, readonly string[]];
 type Row = Readonly<Record<string, string | undefined>>;
 
+interface PortVlans {
+  readonly ifname: string;
+  readonly vlans: readonly { readonly vlan: number }[];
+}
+
 const listings = [
   'ip -j -d addr',
   'ip -j -4 route',
   'ip -j -6 route',
   'ip -j neigh show proxy',
   'bridge -j fdb show state permanent',
+  'bridge -j vlan show',
   'nft --stateless list ruleset',
   "grep -rs '' /proc/sys/net/ipv4/conf /proc/sys/net/ipv6/conf",
   'for name in $(ip -o link | grep -o "muster_wg[0-9a-f]*"); do wg show $name peers | sed "s/^/$name /"; done',
@@ -28,13 +36,39 @@ export async function runOnHost(cluster: TestCluster, script: string, member = 1
   return stdout;
 }
 
-/** The facts of the first member. `pids` are the first processes of the containers whose limits and mounts count. */
-export async function listHostFacts(cluster: TestCluster, pids: readonly number[]): Promise<HostFacts> {
-  const texts = (await runOnHost(cluster, listings.join('; echo @@@; '))).split('@@@\n');
-  const [links, routes4, routes6, proxies, fdb] = texts
-    .slice(0, 5)
-    .map((text) => JSON.parse(text) as unknown) as [Link[], Row[], Row[], Row[], Row[]];
-  const [rules = '', sysctls = '', peers = ''] = texts.slice(5);
+/** A member's host, in a test cluster or in a VM. */
+export interface DriftHost {
+  readonly run: (script: string) => Promise<string>;
+  readonly dataDirectory: string;
+  readonly logFile: string;
+  readonly getInstance: (name: string) => Promise<Instance>;
+  readonly listPids: () => Promise<readonly number[]>;
+}
+
+export function describeFirstHost(cluster: TestCluster): DriftHost {
+  const { dataDirectory, logFile, namespace } = cluster.lab.member(1);
+  return {
+    dataDirectory,
+    logFile,
+    run: (script) => runOnHost(cluster, script),
+    getInstance: (name) => cluster.get(instances, name),
+    // A proxy runs in its instance's network namespace.
+    listPids: async () =>
+      [
+        ...(await findProcessesIn(namespace)),
+        ...(await findProcessesOf(`${dataDirectory}/machines`)),
+        ...(await findProcessesOf(`${dataDirectory}/instances`)),
+      ].map(({ pid }) => pid),
+  };
+}
+
+/** `pids` are the first processes of the containers whose limits and mounts count. */
+export async function listHostFacts(host: DriftHost, pids: readonly number[]): Promise<HostFacts> {
+  const texts = (await host.run(listings.join('; echo @@@; '))).split('@@@\n');
+  const [links, routes4, routes6, proxies, fdb, ports] = texts
+    .slice(0, 6)
+    .map((text) => JSON.parse(text) as unknown) as [Link[], Row[], Row[], Row[], Row[], PortVlans[]];
+  const [rules = '', sysctls = '', peers = ''] = texts.slice(6);
   return new Map<string, readonly string[]>([
     ...describeRules(rules),
     ...[...routes4, ...routes6]
@@ -53,21 +87,34 @@ export async function listHostFacts(cluster: TestCluster, pids: readonly number[
         `peer ${dst} of ${ifname}`,
         [`bridge fdb delete ${mac} dev ${ifname} dst ${dst}`],
       ]),
+    // The kernel gives every port the first VLAN.
+    ...ports.flatMap(({ ifname, vlans }) =>
+      vlans
+        .filter(({ vlan }) => vlan !== 1)
+        .map(({ vlan }): Fact => [
+          `${ifname} has VLAN ${vlan}`,
+          [`bridge vlan delete dev ${ifname} vid ${vlan}`],
+        ]),
+    ),
     ...(peers.match(/.+/g) ?? []).map((line): Fact => [
       `peer ${line}`,
       [`wg set ${line.replace(' ', ' peer ')} remove`],
     ]),
     ...describeSysctls(sysctls),
     ...pids.flatMap(describeContainer),
-    ...describePoolMounts(cluster),
-    ...(await describeProcesses(cluster)),
+    ...describePoolMounts(host),
+    ...(await describeProcesses(host)),
     ...links.flatMap(describeLink),
     // Last, because an instance may not get its interface back while another step fails.
     ...links
       .filter(({ flags }) => flags.includes('UP'))
-      .toSorted((a, b) => Number(a.linkinfo?.info_kind === 'veth') - Number(b.linkinfo?.info_kind === 'veth'))
+      .toSorted((a, b) => Number(isOfInstance(a)) - Number(isOfInstance(b)))
       .map(({ ifname }): Fact => [`interface ${ifname}`, [`ip link delete dev ${ifname}`]]),
   ]);
+}
+
+function isOfInstance({ ifname }: Link): boolean {
+  return /^mv[\da-f]+$/.test(ifname);
 }
 
 function describeLink({
@@ -82,7 +129,11 @@ function describeLink({
   const properties: readonly (readonly [isSet: boolean, name: string, words: string])[] = [
     [flags.includes('UP'), 'up', 'down'],
     // Open vSwitch keeps the MTU of its own interfaces.
-    [flags.includes('UP') && !/^(muster_tunnels|muster_wire|mo)/.test(ifname), `mtu ${mtu}`, 'mtu 1300'],
+    [
+      flags.includes('UP') && !/^(muster_probes|muster_tunnels|muster_wire|mo)/.test(ifname),
+      `mtu ${mtu}`,
+      'mtu 1300',
+    ],
     [master !== undefined, `master ${master}`, 'nomaster'],
     [group !== 'default', `group ${group}`, 'group default'],
     [flags.includes('ALLMULTI') && master === undefined, 'allmulticast', 'allmulticast off'],
@@ -158,26 +209,26 @@ function describeContainer(pid: number): Fact[] {
       `${pid} has mounted ${path}`,
       [`nsenter -t ${pid} -m -p umount -l ${path}`],
     ]),
+    // A NIC that is inside the container goes with its interface on the host.
+    ...(read(`/proc/${pid}/net/dev`).match(/net\d(?=:)/g) ?? []).map((name): Fact => [
+      `${pid} has ${name}`,
+      [],
+    ]),
   ];
 }
 
-function describePoolMounts({ lab }: TestCluster): Fact[] {
+function describePoolMounts({ dataDirectory }: DriftHost): Fact[] {
   const paths = readFileSync('/proc/self/mounts', 'utf8')
     .split(/\s/)
-    .filter((word) => word.startsWith(`${lab.member(1).dataDirectory}/pools/`));
+    .filter((word) => word.startsWith(`${dataDirectory}/pools/`));
   return paths.map((path) => [`mount ${basename(path)}`, [`umount -l ${path}`]]);
 }
 
 /** The daemons that outlive musterd, apart from the instances' own supervisors. */
-async function describeProcesses(cluster: TestCluster): Promise<Fact[]> {
-  const member = cluster.lab.member(1);
-  // A proxy runs in its instance's network namespace.
-  const found = [
-    ...(await findProcessesIn(member.namespace)),
-    ...(await findProcessesOf(`${member.dataDirectory}/instances`)),
-  ];
-  const pids = [...new Set(found.map(({ pid }) => pid))];
-  const all = (await runOnHost(cluster, `ps -ww -o pid=,ppid=,args= -p ${pids.join()}`)).match(/.+/g) ?? [];
+async function describeProcesses(host: DriftHost): Promise<Fact[]> {
+  const pids = [...new Set(await host.listPids())];
+  if (pids.length === 0) return [];
+  const all = (await host.run(`ps -ww -o pid=,ppid=,args= -p ${pids.join()}`)).match(/.+/g) ?? [];
   // A monitor of Open vSwitch only stands between its daemon and init.
   const lines = all.filter((line) => !line.includes('monitoring pid'));
   const parents = lines.map((line) => Number.parseInt(line, 10));
@@ -186,7 +237,7 @@ async function describeProcesses(cluster: TestCluster): Promise<Fact[]> {
     const isOwn =
       !parents.includes(Number(parent)) &&
       Number(parent) !== process.pid &&
-      !/lxc monitor|muster-(guard|lxc)|<defunct>/.test(line);
+      !/lxc monitor|muster-(guard|lxc)|muster-vm start|qemu-system|swtpm|<defunct>/.test(line);
     return isOwn
       ? [
           [

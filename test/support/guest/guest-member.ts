@@ -1,4 +1,9 @@
+import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import https from 'node:https';
+import { json } from 'node:stream/consumers';
 import { quoteForShell } from '../../../src/base/quote-for-shell.ts';
+import { readKubeconfig } from '../../../src/membership/client/read-kubeconfig.ts';
 import type { GuestHost } from './guest-host.ts';
 
 const dataDir = '/tmp/member';
@@ -15,5 +20,22 @@ export function useGuestMember({ image, run }: GuestHost) {
   });
   const runWords = (words: readonly string[]): string =>
     muster(`${words.map(quoteForShell).join(' ')} </dev/null`);
-  return { dataDir, muster, runWords };
+  /** Much cheaper than a start of the CLI. `path` is below Muster's API group. */
+  async function request(method: string, path: string, body?: object) {
+    const { server, caPem: ca, certPem: cert, keyPem: key } = readKubeconfig(`${dataDir}/admin.kubeconfig`);
+    const headers = { 'content-type': `application/${method === 'PATCH' ? 'merge-patch+' : ''}json` };
+    const sent = https.request(`${server}/apis/muster.dev/v1alpha1/${path}`, {
+      method,
+      headers,
+      ca,
+      cert,
+      key,
+      agent: false,
+    });
+    const [response] = await once(sent.end(body && JSON.stringify(body)), 'response');
+    const answer = await json(response);
+    assert(response.statusCode < 300, JSON.stringify(answer));
+    return answer;
+  }
+  return { dataDir, muster, request, runWords };
 }

@@ -1,9 +1,13 @@
 import assert from 'node:assert/strict';
 import { globSync, readFileSync } from 'node:fs';
+import { mkdir, mkdtempDisposable, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { earliestNow, latestNow, systemClock } from '../../../src/base/clock.ts';
+import { openMemberClock } from '../../../src/membership/clock/clock-witnesses.ts';
 import { expectTime, findMajorityOffset } from '../../../src/membership/clock/judge-clock.ts';
 import { MemberClock } from '../../../src/membership/clock/member-clock.ts';
+import { FakeClock } from '../../support/fake-clock.ts';
 
 const [startMs, dayMs] = [Date.UTC(2_027, 0), 86_400_000];
 
@@ -98,5 +102,21 @@ describe('irreversible decisions that read the wall clock', () => {
       return irreversible.test(text) && /[cC]lock\.now\(\)/.test(text) && !text.includes('earliestNow(');
     });
     assert.deepEqual(found.toSorted(), Object.keys(harmless).toSorted());
+  });
+});
+
+describe('the stored record of a clock', () => {
+  it('is read in its first format', async () => {
+    await using directory = await mkdtempDisposable(path.join(tmpdir(), 'muster-clock-'));
+    await mkdir(path.join(directory.path, 'records'));
+    const stored = '{"bootId":"first","uptimeMs":1000,"timeMs":1767225600000}';
+    await writeFile(path.join(directory.path, 'records/clock.json'), stored);
+    const witnesses = { readBoot: () => Promise.resolve({ bootId: 'first', uptimeMs: 6_000 }) };
+    const clock = await openMemberClock(
+      { root: directory.path },
+      new FakeClock(Date.UTC(2_037, 0)),
+      witnesses,
+    );
+    assert.equal(clock.expectedNow(), 1_767_225_605_000);
   });
 });

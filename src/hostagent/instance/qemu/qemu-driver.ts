@@ -2,6 +2,7 @@ import type { Socket } from 'node:net';
 import { addAbortSignal, PassThrough } from 'node:stream';
 import { mebibyte } from '../../../base/sizes.ts';
 import { readUsage } from '../../cgroup/read-usage.ts';
+import { keptStateOf } from '../../drift/kept-state.ts';
 import { HostError } from '../../exec/host-error.ts';
 import { listDirectory } from '../../exec/list-directory.ts';
 import { ProcessWatch } from '../../exec/process-watch.ts';
@@ -26,6 +27,7 @@ import type {
 } from '../driver.ts';
 import { parseInstanceHostName } from '../names.ts';
 import { connectIn } from './connect-in.ts';
+import { listHelpers } from './devices/list-helpers.ts';
 import { parseGuestAddresses, parseLeasedAddresses, readLeaseLines } from './guest/machine-addresses.ts';
 import { machineSettings } from './machine-cgroup.ts';
 import { nicsOf, sizeOf } from './machine-shape.ts';
@@ -151,13 +153,17 @@ class QemuDriver implements MachineDriver {
   async describeRun(name: string): Promise<InstanceRun | undefined> {
     const machine = this.#find(name);
     const start = (await machine.findRun())?.start;
-    return (
-      start && {
-        cgroups: start.cgroups,
-        limits: machineSettings(start.spec.limits, machine.tools.host),
-        mounts: new Map(),
-      }
-    );
+    if (start === undefined) return undefined;
+    const { commands, home, host } = machine.tools;
+    const helpers = await listHelpers(home, start.spec.devices);
+    const onEnd = (): void => keptStateOf(commands).listener?.onKept(name);
+    for (const { pid } of helpers) if (pid !== 0) this.#processes.watch(pid, { onEnd });
+    return {
+      cgroups: start.cgroups,
+      limits: machineSettings(start.spec.limits, host),
+      mounts: new Map(),
+      helpers,
+    };
   }
 
   async whileStill(name: string, maxMs: number, work: () => Promise<void>): Promise<boolean> {

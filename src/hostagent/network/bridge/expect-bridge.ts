@@ -32,8 +32,12 @@ export function expectBridge(network: NetworkSpec): readonly ExpectationGroup[] 
     link: name,
     async isMet(state) {
       const link = findLink([...(await state.links()).values()], network);
+      // A missing port has its own expectation, and must not hide a change of the rest.
+      const ports = network.externalInterfaces.filter((port) => link?.ports.includes(port));
       return (
-        link?.ownerUid === network.uid && link.isUp && describeLink(link) === describeLink(linkOf(network))
+        link?.ownerUid === network.uid &&
+        link.isUp &&
+        describeLink(link) === describeLink({ ...linkOf(network), ports })
       );
     },
   };

@@ -68,9 +68,15 @@ export async function putLink(
   network: NetworkSpec,
   signal: AbortSignal,
 ): Promise<void> {
-  const found = findLink(await listLinks(commands, signal), network);
+  const links = await listLinks(commands, signal);
+  const found = findLink(links, network);
   if (found !== undefined && found.ownerUid !== network.uid) throw foreign(network);
-  const wanted = linkOf(network);
+  // The batch ends at a port that is missing, so those come last.
+  const rank = (port: string): number => Number(links.every(({ ifname }) => ifname !== port));
+  const wanted = {
+    ...linkOf(network),
+    ports: network.externalInterfaces.toSorted((a, b) => rank(a) - rank(b)),
+  };
   if (found === undefined) await widenNeighbourTable(commands, signal);
   // The MAC address is set at creation, because that is how an interrupted creation is recognized.
   const create = `link add dev ${network.interface} address ${networkHwaddr(network.uid)} type bridge`;
