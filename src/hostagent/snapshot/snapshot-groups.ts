@@ -147,7 +147,7 @@ export class SnapshotGroups {
     name: string,
     signal: AbortSignal,
   ): Promise<boolean> {
-    const wasStarted = findCondition(stored.status, readyCondition)?.message === describeTaking(stored);
+    const wasStarted = findCondition(stored.status, readyCondition)?.reason === 'Taking';
     if (!wasStarted || instance === undefined || instance.spec.frozen === true) return false;
     return (await this.#deps.instances.observe(name, signal))?.isFrozen === true;
   }
@@ -200,6 +200,8 @@ export class SnapshotGroups {
     if (whole !== undefined && failures.size > 0) all.set(whole, [...failures.values()][0]);
     const taken = parts.filter((part) => !all.has(part)).map(({ stored }) => stored);
     for (const stored of taken) {
+      // A pass that began before the job ended repeats it, and the repetition only finds the snapshot.
+      if (consistency === 'Unknown' && this.#captures.has(uidOf(stored))) continue;
       this.#captures.set(
         uidOf(stored),
         combineCaptures([{ consistency, missingVolumes: this.#listMissing(stored, taken) }]),
