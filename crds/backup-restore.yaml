@@ -82,6 +82,7 @@ spec:
                 backup:
                   description: The ID of the backup, as shown by "muster backup list".
                   type: string
+                  x-muster-ref: none
                   minLength: 1
                   maxLength: 320
                 schedule:
@@ -89,6 +90,7 @@ spec:
                     The BackupSchedule whose destination has the backup. The member that runs the schedule reads it, so no client
                     has to upload anything. Requires the permission to read Secrets in muster-system.
                   type: string
+                  x-muster-ref: { kind: BackupSchedule }
                   maxLength: 253
                   pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                 of:
@@ -106,11 +108,13 @@ spec:
                     namespace:
                       description: The namespace in the backup.
                       type: string
+                      x-muster-ref: { kind: Namespace }
                       maxLength: 63
                       pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                     name:
                       description: The name of the Instance or StorageVolume in the backup.
                       type: string
+                      x-muster-ref: none
                       maxLength: 253
                       pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                 to:
@@ -120,21 +124,25 @@ spec:
                     namespace:
                       description: The target namespace. It must exist, unless a whole namespace is restored.
                       type: string
+                      x-muster-ref: { kind: Namespace }
                       maxLength: 63
                       pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                     name:
                       description: The new name of the instance or volume.
                       type: string
+                      x-muster-ref: none
                       maxLength: 253
                       pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                     member:
                       description: The Member that gets the new instances and volumes.
                       type: string
+                      x-muster-ref: { kind: Member }
                       maxLength: 253
                       pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                     pool:
                       description: The StoragePool for the new root disks and volumes.
                       type: string
+                      x-muster-ref: { kind: StoragePool }
                       maxLength: 253
                       pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                 snapshot:
@@ -145,6 +153,7 @@ spec:
                     name:
                       description: The name of the instance's Snapshot.
                       type: string
+                      x-muster-ref: none
                       maxLength: 253
                       pattern: ^[a-z0-9][a-z0-9.-]*$
                     withSettings:
@@ -159,6 +168,7 @@ spec:
                       description: >-
                         Its name.
                       type: string
+                      x-muster-ref: none
                       maxLength: 253
                       pattern: ^[a-z0-9][a-z0-9.-]*$
                     namespace:
@@ -179,6 +189,7 @@ spec:
                 diskID:
                   description: With overwrite, refuses the restore unless the instance or volume still has this status.diskID.
                   type: string
+                  x-muster-ref: none
                   maxLength: 64
                 keepVolumes:
                   description: >-
@@ -201,6 +212,7 @@ spec:
                     name:
                       description: The user's name.
                       type: string
+                      x-muster-ref: none
                       minLength: 1
                       maxLength: 1024
                     groups:
@@ -210,6 +222,7 @@ spec:
                       items:
                         description: The name of a group.
                         type: string
+                        x-muster-ref: none
                         maxLength: 1024
                 items:
                   description: Entries of the backup's index.json, restored in this order. List images first, then volumes, then instances.
@@ -227,21 +240,25 @@ spec:
                       namespace:
                         description: The namespace of the object.
                         type: string
+                        x-muster-ref: { kind: Namespace }
                         maxLength: 63
                         pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                       name:
                         description: The name of the object.
                         type: string
+                        x-muster-ref: none
                         maxLength: 253
                         pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                       uid:
                         description: The UID of the object. Another object of the same name is not changed.
                         type: string
+                        x-muster-ref: none
                         minLength: 1
                         maxLength: 36
                       digest:
                         description: The digest of the unencrypted content, which the member verifies.
                         type: string
+                        x-muster-ref: none
                         maxLength: 71
                         pattern: ^sha256:[0-9a-f]{64}$
                       type:
@@ -257,6 +274,7 @@ spec:
                   additionalProperties:
                     description: The name of an online member.
                     type: string
+                    x-muster-ref: none
                     maxLength: 253
                     pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                 newPools:
@@ -266,6 +284,7 @@ spec:
                   items:
                     description: The name of a StoragePool.
                     type: string
+                    x-muster-ref: { kind: StoragePool }
                     maxLength: 253
                     pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                 ttlSecondsAfterFinished:
@@ -294,6 +313,7 @@ spec:
                 progress:
                   description: The number of finished items and of all items, such as 3/7.
                   type: string
+                  x-muster-ref: none
                 requester:
                   description: With spec.of, the user as whom objects are created and changed. Set by the API server.
                   type: object
@@ -302,15 +322,18 @@ spec:
                     name:
                       description: The user's name.
                       type: string
+                      x-muster-ref: none
                     groups:
                       description: The user's groups.
                       type: array
                       items:
                         description: The name of a group.
                         type: string
+                        x-muster-ref: none
                 member:
                   description: The member that carries out the restore.
                   type: string
+                  x-muster-ref: { kind: Member }
                 attempts:
                   description: >-
                     How often the restore has started. With spec.of, it is undone after an interruption, and starts again up to
@@ -324,9 +347,11 @@ spec:
                     uid:
                       description: The UID of the item in the backup's index.
                       type: string
+                      x-muster-ref: none
                     image:
                       description: The Image in the target namespace whose content subresource receives it.
                       type: string
+                      x-muster-ref: none
                 restored:
                   description: With spec.of, the instances and volumes in the target namespace that the restore creates or overwrites.
                   type: array
@@ -342,6 +367,7 @@ spec:
                       name:
                         description: Its name.
                         type: string
+                        x-muster-ref: none
                       swap:
                         description: >-
                           Present once its disk is certain to be swapped with a TrashItem.
@@ -352,10 +378,12 @@ spec:
                             description: >-
                               The name of the TrashItem.
                             type: string
+                            x-muster-ref: none
                           uid:
                             description: >-
                               The uid of the instance or volume.
                             type: string
+                            x-muster-ref: none
                       former:
                         description: Present once the restore begins to overwrite it. A failed restore returns it to this state.
                         type: object
@@ -364,9 +392,11 @@ spec:
                           snapshot:
                             description: The Snapshot that keeps the former disk.
                             type: string
+                            x-muster-ref: none
                           diskID:
                             description: The former status.diskID.
                             type: string
+                            x-muster-ref: none
                           running:
                             description: Whether the instance was to run.
                             type: boolean
@@ -379,6 +409,7 @@ spec:
                   items:
                     description: One difference.
                     type: string
+                    x-muster-ref: none
                 items:
                   description: The items that have started, in the order of spec.items.
                   type: array
@@ -411,11 +442,13 @@ spec:
                       message:
                         description: What it is waiting for, or why it failed.
                         type: string
+                        x-muster-ref: none
                       image:
                         description: >-
                           The temporary Image in muster-system whose content subresource receives the upload. Deleting that
                           Image fails this item only.
                         type: string
+                        x-muster-ref: none
                       failures:
                         description: How often the member has failed to unpack the content. The third failure is final.
                         type: integer

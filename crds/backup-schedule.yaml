@@ -82,6 +82,7 @@ spec:
                     An existing directory on spec.member, such as /mnt/backups, or an existing S3 bucket, as https://HOST/BUCKET
                     or https://HOST/BUCKET/PREFIX.
                   type: string
+                  x-muster-ref: none
                   maxLength: 1024
                   pattern: ^(/.*|https?://[^/@?#]+/[^/?#][^?#]*)$
                 member:
@@ -89,11 +90,13 @@ spec:
                     The Member that runs the backup. Required for a directory. Default: the leader. In an incremental backup, the
                     other members write their own disks if they can reach the destination.
                   type: string
+                  x-muster-ref: { kind: Member, rename: follow, deletion: warn }
                   minLength: 1
                   maxLength: 253
                 region:
                   description: The region of the bucket. Default us-east-1.
                   type: string
+                  x-muster-ref: none
                   maxLength: 64
                   pattern: ^[A-Za-z0-9_-]+$
                 credentialsSecretName:
@@ -101,6 +104,7 @@ spec:
                     A Secret in muster-system with the keys accessKeyId and secretAccessKey, for S3, and sessionToken if
                     they are temporary. It is read at the start of each backup.
                   type: string
+                  x-muster-ref: { kind: Secret, namespace: muster-system, deletion: warn }
                   minLength: 1
                   maxLength: 253
                 keySecretName:
@@ -108,6 +112,7 @@ spec:
                     A Secret in muster-system whose key "key" is an age identity, AGE-SECRET-KEY-1..., with which backups are
                     encrypted. Keep a copy outside the cluster: backups cannot be restored without it. Default: no encryption.
                   type: string
+                  x-muster-ref: { kind: Secret, namespace: muster-system, deletion: warn }
                   minLength: 1
                   maxLength: 253
                 schedule:
@@ -115,6 +120,7 @@ spec:
                     The schedule in UTC: five cron fields, or @hourly, @daily, @weekly, @monthly; separate several with ", ".
                     Default: only on request.
                   type: string
+                  x-muster-ref: none
                   maxLength: 256
                 keep:
                   description: >-
@@ -157,6 +163,7 @@ spec:
                   items:
                     description: The name of a namespace.
                     type: string
+                    x-muster-ref: { kind: Namespace, rename: follow, deletion: warn }
                     maxLength: 63
                     pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                 selector:
@@ -172,6 +179,7 @@ spec:
                       additionalProperties:
                         description: The value of the label.
                         type: string
+                        x-muster-ref: none
                         maxLength: 63
                     matchExpressions:
                       description: Further requirements, all of which must match.
@@ -186,6 +194,7 @@ spec:
                           key:
                             description: The label.
                             type: string
+                            x-muster-ref: none
                             maxLength: 317
                           operator:
                             description: How the label relates to the values.
@@ -199,6 +208,7 @@ spec:
                             items:
                               description: One value.
                               type: string
+                              x-muster-ref: none
                               maxLength: 63
                 suspend:
                   description: Suspends the schedule. Backups can still be requested with spec.run. Default false.
@@ -206,6 +216,7 @@ spec:
                 run:
                   description: Any string, such as the time. Each change starts a backup immediately.
                   type: string
+                  x-muster-ref: none
                   minLength: 1
                   maxLength: 64
                 drill:
@@ -217,6 +228,7 @@ spec:
                     schedule:
                       description: 'When to run a drill, in the format of spec.schedule. Default: only on request.'
                       type: string
+                      x-muster-ref: none
                       maxLength: 256
                     sample:
                       description: >-
@@ -235,11 +247,13 @@ spec:
                     run:
                       description: Any string, such as the time. Each change starts a drill.
                       type: string
+                      x-muster-ref: none
                       minLength: 1
                       maxLength: 64
                 description:
                   description: A free-form description.
                   type: string
+                  x-muster-ref: none
                   maxLength: 1024
             status:
               description: What the member that writes the backups reports.
@@ -272,6 +286,7 @@ spec:
                 request:
                   description: The last spec.run that was handled.
                   type: string
+                  x-muster-ref: none
                 running:
                   description: The backup in progress.
                   type: object
@@ -280,6 +295,7 @@ spec:
                     id:
                       description: The name of the backup's directory.
                       type: string
+                      x-muster-ref: none
                     startedAt:
                       description: When it began.
                       type: string
@@ -287,6 +303,7 @@ spec:
                     message:
                       description: The progress.
                       type: string
+                      x-muster-ref: none
                 lastRun:
                   description: The last finished run.
                   type: object
@@ -295,6 +312,7 @@ spec:
                     id:
                       description: The name of the backup's directory.
                       type: string
+                      x-muster-ref: none
                     state:
                       description: >-
                         Complete: everything was written, read back and verified. Partial: the store was, but something else is
@@ -312,12 +330,14 @@ spec:
                     message:
                       description: What the backup contains, or what went wrong.
                       type: string
+                      x-muster-ref: none
                     missing:
                       description: The first 20 missing items, each with the reason. The backup itself lists all of them.
                       type: array
                       items:
                         description: One entry.
                         type: string
+                        x-muster-ref: none
                 lastComplete:
                   description: The newest complete backup.
                   type: object
@@ -326,6 +346,7 @@ spec:
                     id:
                       description: The name of the backup's directory.
                       type: string
+                      x-muster-ref: none
                     startedAt:
                       description: When it began, which is the point in time of its store.
                       type: string
@@ -355,9 +376,11 @@ spec:
                     request:
                       description: The last spec.drill.run that was handled.
                       type: string
+                      x-muster-ref: none
                     cursor:
                       description: The NAMESPACE/NAME of the instance after which the next sample begins.
                       type: string
+                      x-muster-ref: none
                     running:
                       description: The drill in progress.
                       type: object
@@ -366,6 +389,7 @@ spec:
                         id:
                           description: Identifies this drill.
                           type: string
+                          x-muster-ref: none
                         startedAt:
                           description: When it began.
                           type: string
@@ -376,6 +400,7 @@ spec:
                         message:
                           description: The progress.
                           type: string
+                          x-muster-ref: none
                     lastRun:
                       description: The last finished drill.
                       type: object
@@ -396,6 +421,7 @@ spec:
                         message:
                           description: A summary of the result.
                           type: string
+                          x-muster-ref: none
                         instances:
                           description: The instances that were tested.
                           type: array
@@ -407,12 +433,15 @@ spec:
                               namespace:
                                 description: Its namespace in the backup.
                                 type: string
+                                x-muster-ref: { kind: Namespace }
                               name:
                                 description: Its name.
                                 type: string
+                                x-muster-ref: none
                               backup:
                                 description: The ID of the backup from which it was restored.
                                 type: string
+                                x-muster-ref: none
                               passed:
                                 description: Whether it was restored and became ready.
                                 type: boolean
@@ -423,6 +452,7 @@ spec:
                               message:
                                 description: What was checked, or what failed.
                                 type: string
+                                x-muster-ref: none
                 conditions:
                   description: >-
                     Ready is True if the last run, if any, produced a complete backup. Restorable is the result of the last drill,

@@ -109,6 +109,7 @@ spec:
                   additionalProperties:
                     description: The value of the option.
                     type: string
+                    x-muster-ref: none
                     maxLength: 1024
                     pattern: ^[A-Za-z0-9_.,:=+/-]+( [A-Za-z0-9_.,:=+/-]+)*$
             status:
@@ -143,12 +144,15 @@ spec:
                       name:
                         description: The name of its daemons in Ceph.
                         type: string
+                        x-muster-ref: none
                       member:
                         description: The name of the Member.
                         type: string
+                        x-muster-ref: { kind: Member, rename: follow }
                       address:
                         description: The IP address of the monitor.
                         type: string
+                        x-muster-ref: none
                       outSince:
                         description: Since when the monitor has been out of the quorum.
                         type: string
@@ -159,9 +163,11 @@ spec:
                 keeper:
                   description: The member that monitors and administers Ceph as a whole.
                   type: string
+                  x-muster-ref: { kind: Member, rename: follow }
                 restart:
                   description: Internal. The daemon, such as osd.2, that restarts next to pick up new packages or options.
                   type: string
+                  x-muster-ref: none
                 report:
                   description: The keeper's latest observation.
                   type: object
@@ -170,15 +176,18 @@ spec:
                     by:
                       description: The member that made the observation.
                       type: string
+                      x-muster-ref: { kind: Member }
                     problem:
                       description: Why Ceph did not respond. The other fields are then from the previous observation.
                       type: string
+                      x-muster-ref: none
                     ownsNoout:
                       description: Internal. Ceph's noout flag is set for awaitsMembers, and not by an operator.
                       type: boolean
                     refusal:
                       description: A command that Ceph refused.
                       type: string
+                      x-muster-ref: none
                     monitors:
                       description: The monitors in Ceph's monitor map.
                       type: array
@@ -186,6 +195,7 @@ spec:
                       items:
                         description: The name of a monitor.
                         type: string
+                        x-muster-ref: none
                     quorum:
                       description: The monitors that are in the quorum.
                       type: array
@@ -193,6 +203,7 @@ spec:
                       items:
                         description: The name of a monitor.
                         type: string
+                        x-muster-ref: none
                     copies:
                       description: The number of copies that pools keep.
                       type: integer
@@ -221,6 +232,7 @@ spec:
                       items:
                         description: One health check.
                         type: string
+                        x-muster-ref: none
                     osds:
                       description: All OSDs that Ceph knows.
                       type: array
@@ -236,6 +248,7 @@ spec:
                           uid:
                             description: Its uuid, which is the uid of its CephDisk.
                             type: string
+                            x-muster-ref: none
                           state:
                             description: The state of the OSD. New means that it has never been up.
                             type: string

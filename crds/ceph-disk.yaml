@@ -68,11 +68,13 @@ spec:
                 member:
                   description: The name of the Member.
                   type: string
+                  x-muster-ref: { kind: Member, rename: follow, deletion: warn }
                   minLength: 1
                   maxLength: 253
                 path:
                   description: The disk or partition, preferably by its name in /dev/disk/by-id. Cannot be changed.
                   type: string
+                  x-muster-ref: none
                   maxLength: 1024
                   pattern: ^/dev(/[A-Za-z0-9_][A-Za-z0-9_.:+@=,-]*)+$
                   x-kubernetes-validations:

@@ -57,6 +57,7 @@ spec:
                 description:
                   description: A free-form description.
                   type: string
+                  x-muster-ref: none
                   maxLength: 1024
             status:
               description: What the controllers report.

@@ -116,6 +116,7 @@ spec:
                 description:
                   description: A free-form description.
                   type: string
+                  x-muster-ref: none
                   maxLength: 1024
                 addresses:
                   description: >-
@@ -128,6 +129,7 @@ spec:
                   items:
                     description: host:port of a remote member.
                     type: string
+                    x-muster-ref: none
                     minLength: 3
                     maxLength: 300
                     pattern: ^(\[[0-9A-Fa-f:.%]+\]|[A-Za-z0-9]([A-Za-z0-9.-]*[A-Za-z0-9])?):[0-9]{1,5}$
@@ -136,12 +138,14 @@ spec:
                     For the type public: the SHA-256 of the other cluster's CA certificate, in hex. Set it to confirm the value in
                     status.fingerprint. Later CAs are fetched from the other cluster.
                   type: string
+                  x-muster-ref: none
                   pattern: ^[0-9a-f]{64}$
                 tokenSecret:
                   description: >-
                     The name of a Secret in namespace muster-system whose key "token" contains the token that the other cluster
                     issued for this link. Omit it on the issuing side. The Secret may be deleted once the link is active.
                   type: string
+                  x-muster-ref: { kind: Secret, namespace: muster-system }
                   maxLength: 253
                   pattern: ^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$
                 tokenExpiry:
@@ -149,6 +153,7 @@ spec:
                     How long the token is valid after the link is created: a number and one of the units S, M, H, d and w. Default
                     15d.
                   type: string
+                  x-muster-ref: none
                   pattern: ^[1-9][0-9]{0,3}[SMHdw]$
                 groups:
                   description: >-
@@ -163,6 +168,7 @@ spec:
                   items:
                     description: The name of a group, which does not begin with "system:".
                     type: string
+                    x-muster-ref: none
                     minLength: 1
                     maxLength: 253
                 liveMoves:
@@ -197,6 +203,7 @@ spec:
                   additionalProperties:
                     description: The value of the key.
                     type: string
+                    x-muster-ref: none
                     maxLength: 65536
             status:
               description: What the controllers report.
@@ -205,14 +212,17 @@ spec:
                 type:
                   description: The effective type, also if the spec sets none.
                   type: string
+                  x-muster-ref: none
                 tokenSecret:
                   description: >-
                     While the link is pending: the Secret in namespace muster-system whose key "token" must be given to the other
                     cluster.
                   type: string
+                  x-muster-ref: { kind: Secret, namespace: muster-system }
                 activeMembers:
                   description: Active members out of all members, as in 2/3.
                   type: string
+                  x-muster-ref: none
                 identityStatus:
                   description: >-
                     pending: the token has not been used, or the fingerprint is not confirmed. active: both sides have
@@ -227,9 +237,11 @@ spec:
                   items:
                     description: host:port of a remote member.
                     type: string
+                    x-muster-ref: none
                 fingerprint:
                   description: The SHA-256 in hex of the other cluster's key for this link; for the type public, of its CA.
                   type: string
+                  x-muster-ref: none
                 estate:
                   description: >-
                     What this cluster may take over in a failover, as last reported by the other cluster. Absent if there is
@@ -244,6 +256,7 @@ spec:
                       items:
                         description: The name of a namespace.
                         type: string
+                        x-muster-ref: none
                     members:
                       description: All members of the other cluster; each must be powered off before a failover.
                       type: array
@@ -251,6 +264,7 @@ spec:
                       items:
                         description: Its name in the other cluster.
                         type: string
+                        x-muster-ref: none
                 members:
                   description: The last response of each member of the other cluster.
                   type: array
@@ -264,9 +278,11 @@ spec:
                       name:
                         description: Its name in the other cluster.
                         type: string
+                        x-muster-ref: none
                       address:
                         description: The address that was probed, host:port.
                         type: string
+                        x-muster-ref: none
                       state:
                         description: >-
                           Active: it responds and trusts this cluster. Unauthenticated: it responds, but does not trust this
@@ -276,6 +292,7 @@ spec:
                       message:
                         description: What went wrong, in one sentence.
                         type: string
+                        x-muster-ref: none
                 conditions:
                   description: >-
                     Ready is True while at least one remote member is Active. FailoverArmed is True while all requirements of

@@ -229,6 +229,7 @@ spec:
                     The lifetime of a join token: numbers with the units S, M, H, d, w, m (months) and y, each unit at most once,
                     as in "1d 3H". Default "3H"; empty for no expiry. LXD: cluster.join_token_expiry.
                   type: string
+                  x-muster-ref: none
                   maxLength: 100
                   pattern: ^([0-9]+[SMHdwmy]( +[0-9]+[SMHdwmy])*)?$
                   not:
@@ -274,11 +275,13 @@ spec:
                           name:
                             description: The name shown in placement explanations.
                             type: string
+                            x-muster-ref: none
                             minLength: 1
                             maxLength: 63
                           expression:
                             description: A CEL expression of type bool over member, instance and reason.
                             type: string
+                            x-muster-ref: none
                             minLength: 1
                             maxLength: 2048
                     scores:
@@ -294,11 +297,13 @@ spec:
                           name:
                             description: The name shown in placement explanations.
                             type: string
+                            x-muster-ref: none
                             minLength: 1
                             maxLength: 63
                           expression:
                             description: A CEL expression of type int over member, instance and reason.
                             type: string
+                            x-muster-ref: none
                             minLength: 1
                             maxLength: 2048
                 gitServers:
@@ -311,6 +316,7 @@ spec:
                   items:
                     description: A repository URL or a prefix, such as https://git.lan/ or ssh://git@10.0.0.5/teams/.
                     type: string
+                    x-muster-ref: none
                     maxLength: 1024
                     pattern: ^(https?|ssh)://[^\s/?#\\]+(/[^\s?#]*)?$
                 hostAccess:
@@ -340,6 +346,7 @@ spec:
                         items:
                           description: NAMESPACE/NAME, NAMESPACE/* or *.
                           type: string
+                          x-muster-ref: { kind: Instance, form: key, rename: warn }
                           maxLength: 127
                           pattern: ^(\*|[a-z0-9]([a-z0-9-]*[a-z0-9])?/(\*|[a-z]([a-z0-9-]*[a-z0-9])?))$
                       instanceUID:
@@ -347,6 +354,7 @@ spec:
                           Limits the grant to the instance with this UID, so that a later one of the same name does not inherit it.
                           Automatic grants have it.
                         type: string
+                        x-muster-ref: none
                         maxLength: 64
                       automaticSince:
                         description: >-
@@ -363,6 +371,7 @@ spec:
                         items:
                           description: An absolute path without a trailing slash.
                           type: string
+                          x-muster-ref: none
                           maxLength: 4096
                           pattern: ^/(.*[^/])?$
                       nodes:
@@ -373,6 +382,7 @@ spec:
                         items:
                           description: The path of a node below /dev.
                           type: string
+                          x-muster-ref: none
                           maxLength: 4096
                           pattern: ^/dev/.
                       datasets:
@@ -383,6 +393,7 @@ spec:
                         items:
                           description: The name of a dataset, such as tank/blue.
                           type: string
+                          x-muster-ref: none
                           maxLength: 255
                           pattern: ^[A-Za-z][A-Za-z0-9_./-]*$
                       gpus:
@@ -393,6 +404,7 @@ spec:
                         items:
                           description: A PCI address such as "0000:01:00.0", or "*" for all.
                           type: string
+                          x-muster-ref: none
                           pattern: ^(\*|[0-9a-f]{4}:[0-9a-f]{2}:[0-9a-f]{2}\.[0-7])$
                       pci:
                         description: PCI devices that may be passed through to virtual machines.
@@ -402,6 +414,7 @@ spec:
                         items:
                           description: A PCI address such as "0000:01:00.0".
                           type: string
+                          x-muster-ref: none
                           pattern: ^[0-9a-f]{4}:[0-9a-f]{2}:[0-9a-f]{2}\.[0-7]$
                       usb:
                         description: USB devices that the instances may use.
@@ -411,6 +424,7 @@ spec:
                         items:
                           description: VENDOR:PRODUCT as lsusb shows it, VENDOR:* or "*" for all.
                           type: string
+                          x-muster-ref: none
                           pattern: ^(\*|[0-9a-f]{4}:(\*|[0-9a-f]{4}))$
                       tpm:
                         description: Allows containers an emulated TPM, which is a device of the host's kernel.
@@ -425,6 +439,7 @@ spec:
                         items:
                           description: An address of a member.
                           type: string
+                          x-muster-ref: none
                           maxLength: 100
                       hugePages:
                         description: Allows virtual machines to use the huge pages that a member has reserved.
@@ -445,6 +460,7 @@ spec:
                         items:
                           description: The name of a module, or "*" for all.
                           type: string
+                          x-muster-ref: none
                           pattern: ^(\*|[A-Za-z0-9][A-Za-z0-9_-]{0,63})$
                       sysctls:
                         description: Kernel parameters of the whole host that containers may set, to any value.
@@ -454,6 +470,7 @@ spec:
                         items:
                           description: The name of a parameter, such as vm.max_map_count.
                           type: string
+                          x-muster-ref: none
                           pattern: ^[a-z][a-z0-9_]{0,15}([.][A-Za-z0-9_-]{1,64}){1,7}$
                       uids:
                         description: 'Host user IDs that raw.idmap may map into containers. LXD: restricted.idmap.uid.'
@@ -463,6 +480,7 @@ spec:
                         items:
                           description: An ID such as "1000", or a range such as "1000-1999".
                           type: string
+                          x-muster-ref: none
                           pattern: ^[0-9]{1,10}(-[0-9]{1,10})?$
                       gids:
                         description: 'Host group IDs that raw.idmap may map into containers. LXD: restricted.idmap.gid.'
@@ -472,6 +490,7 @@ spec:
                         items:
                           description: An ID such as "1000", or a range such as "1000-1999".
                           type: string
+                          x-muster-ref: none
                           pattern: ^[0-9]{1,10}(-[0-9]{1,10})?$
                       rawLxc:
                         description: >-
@@ -487,6 +506,7 @@ spec:
                         items:
                           description: The name of a Network, or "*" for all.
                           type: string
+                          x-muster-ref: { kind: Network }
                           pattern: ^(\*|[a-z][a-z0-9.-]{1,14})$
                       rawDnsmasq:
                         description: Allows these networks raw.dnsmasq, which can read files and run programs as the host's root.
@@ -507,6 +527,7 @@ spec:
                       model:
                         description: A name from "qemu-system-x86_64 -cpu help", such as Skylake-Server-v4 or EPYC-Rome.
                         type: string
+                        x-muster-ref: none
                         maxLength: 64
                         pattern: ^[A-Za-z0-9][A-Za-z0-9_-]*$
                         x-kubernetes-validations:
@@ -522,6 +543,7 @@ spec:
                         items:
                           description: A plus or minus sign, and a flag from "qemu-system-x86_64 -cpu help".
                           type: string
+                          x-muster-ref: none
                           maxLength: 41
                           pattern: ^[+-][a-z0-9][a-z0-9._-]*$
                           x-kubernetes-validations:
@@ -531,6 +553,7 @@ spec:
                         description: >-
                           Applies only to the members of this group. Default: all members.
                         type: string
+                        x-muster-ref: { kind: ClusterGroup, rename: follow, deletion: warn }
                         maxLength: 63
                 acme:
                   description: >-
@@ -553,6 +576,7 @@ spec:
                       items:
                         description: A DNS name in lower case, which may begin with "*.".
                         type: string
+                        x-muster-ref: none
                         maxLength: 253
                         x-kubernetes-validations:
                           - rule: self.matches(r'^(\*\.)?([a-z0-9]([a-z0-9-]*[a-z0-9])?\.)+[a-z]([a-z0-9-]*[a-z0-9])?$')
@@ -564,6 +588,7 @@ spec:
                     email:
                       description: A contact address for the CA. Default none.
                       type: string
+                      x-muster-ref: none
                       maxLength: 254
                       x-kubernetes-validations:
                         - rule: self.matches(r'^[^@\s,?]+@[A-Za-z0-9.-]+$')
@@ -572,6 +597,7 @@ spec:
                       description: >-
                         The https URL of the ACME directory. Default: Let's Encrypt.
                       type: string
+                      x-muster-ref: none
                       x-kubernetes-validations:
                         - rule: self.matches(r'^https://[!-~]+$')
                           message: write a URL that begins with https:// and has no spaces
@@ -580,6 +606,7 @@ spec:
                       description: >-
                         CA certificates in PEM that verify the server of directoryURL. Default: the host's CAs.
                       type: string
+                      x-muster-ref: none
                       maxLength: 65536
                     httpPort:
                       description: >-
@@ -595,6 +622,7 @@ spec:
                         every member that can become the leader. Its arguments are "present" or "cleanup", the name of a TXT
                         record, and its value.
                       type: string
+                      x-muster-ref: none
                       maxLength: 253
                       x-kubernetes-validations:
                         - rule: self.matches(r'^[a-z0-9][a-z0-9_.-]{0,62}$')
@@ -618,6 +646,7 @@ spec:
                     address:
                       description: An unused IPv4 or IPv6 address in a subnet of the members that may hold it.
                       type: string
+                      x-muster-ref: none
                       minLength: 2
                       maxLength: 45
                       pattern: ^[0-9A-Fa-f:.]+$
@@ -632,6 +661,7 @@ spec:
                         The interface that gets the address. Default: on each member, the one with an address in the same subnet;
                         a member without one never holds the address.
                       type: string
+                      x-muster-ref: none
                       minLength: 1
                       maxLength: 15
                       pattern: ^[^/\s]+$
@@ -658,6 +688,7 @@ spec:
                       items:
                         description: ssl:ADDRESS:PORT or tcp:ADDRESS:PORT, an IPv6 address in brackets.
                         type: string
+                        x-muster-ref: none
                         maxLength: 300
                         pattern: ^(ssl|tcp):(\[[0-9A-Fa-f:.]+\]|[A-Za-z0-9.-]+):[0-9]{1,5}$
                     southbound:
@@ -669,6 +700,7 @@ spec:
                       items:
                         description: ssl:ADDRESS:PORT or tcp:ADDRESS:PORT, an IPv6 address in brackets.
                         type: string
+                        x-muster-ref: none
                         maxLength: 300
                         pattern: ^(ssl|tcp):(\[[0-9A-Fa-f:.]+\]|[A-Za-z0-9.-]+):[0-9]{1,5}$
                 shutdown:
@@ -682,6 +714,7 @@ spec:
                     request:
                       description: Any string, such as the time. Each new value starts one shutdown.
                       type: string
+                      x-muster-ref: none
                       minLength: 1
                       maxLength: 64
                     killAfterSeconds:
@@ -702,6 +735,7 @@ spec:
                     request:
                       description: Any string, such as the time. A new value starts an upgrade, or resumes a paused one.
                       type: string
+                      x-muster-ref: none
                       minLength: 1
                       maxLength: 64
                     allowDowntime:
@@ -742,6 +776,7 @@ spec:
                           items:
                             description: The name of a member.
                             type: string
+                            x-muster-ref: { kind: Member, rename: follow }
                             minLength: 1
                             maxLength: 63
                 oidc:
@@ -756,11 +791,13 @@ spec:
                         The provider's https URL. Its configuration is read from .well-known/openid-configuration below it, and
                         the tokens' "iss" claim must match it exactly.
                       type: string
+                      x-muster-ref: none
                       pattern: ^https://
                       maxLength: 2048
                     clientID:
                       description: The required audience ("aud") of the tokens.
                       type: string
+                      x-muster-ref: none
                       minLength: 1
                       maxLength: 253
                     clientSecretName:
@@ -768,26 +805,31 @@ spec:
                         A Secret in muster-system whose key clientSecret is sent when the web page signs a user in, for
                         providers that require one, such as Google. Default none: a public client. LXD: oidc.client.secret.
                       type: string
+                      x-muster-ref: { kind: Secret, namespace: muster-system, deletion: warn }
                       maxLength: 253
                       pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                     usernameClaim:
                       description: The claim with the user's name. Default sub. With email, the address must be verified.
                       type: string
+                      x-muster-ref: none
                       minLength: 1
                       maxLength: 253
                     usernamePrefix:
                       description: >-
                         A prefix for user names; "-" for none. Default: the issuer followed by "#", or none if the claim is email.
                       type: string
+                      x-muster-ref: none
                       maxLength: 253
                     groupsClaim:
                       description: The claim with the user's groups; without it there are none.
                       type: string
+                      x-muster-ref: none
                       minLength: 1
                       maxLength: 253
                     groupsPrefix:
                       description: A prefix for group names. Default none.
                       type: string
+                      x-muster-ref: none
                       maxLength: 253
                     groupMappings:
                       description: >-
@@ -805,6 +847,7 @@ spec:
                           providerGroup:
                             description: The group as it appears in the claim, without groupsPrefix.
                             type: string
+                            x-muster-ref: none
                             minLength: 1
                             maxLength: 253
                           groups:
@@ -815,6 +858,7 @@ spec:
                             items:
                               description: The name of a group, which does not begin with "system:".
                               type: string
+                              x-muster-ref: none
                               minLength: 1
                               maxLength: 253
                               x-kubernetes-validations:
@@ -824,6 +868,7 @@ spec:
                       description: >-
                         CA certificates in PEM that verify the provider. Default: the host's CAs.
                       type: string
+                      x-muster-ref: none
                       maxLength: 65536
                 lxdAPI:
                   description: >-
@@ -844,6 +889,7 @@ spec:
                       items:
                         description: The name of a namespace, or * for all.
                         type: string
+                        x-muster-ref: { kind: Namespace, rename: follow }
                         maxLength: 63
                         pattern: ^(\*|[a-z0-9]([a-z0-9-]*[a-z0-9])?)$
                 proxy:
@@ -858,6 +904,7 @@ spec:
                         The proxy for http:// URLs, such as http://proxy.example.com:3128. Default: musterd's variable
                         http_proxy or HTTP_PROXY. LXD: core.proxy_http.
                       type: string
+                      x-muster-ref: none
                       maxLength: 300
                       x-kubernetes-validations:
                         - rule: self.matches(r'^https?://([A-Za-z0-9_.-]+|\[[0-9A-Fa-f:.]+\])(:([1-9][0-9]{0,3}|[1-5][0-9]{4}|6[0-4][0-9]{3}|65[0-4][0-9]{2}|655[0-2][0-9]|6553[0-5]))?/?$')
@@ -867,6 +914,7 @@ spec:
                         The proxy for https:// URLs, such as http://proxy.example.com:3128. Default: musterd's variable
                         https_proxy or HTTPS_PROXY. LXD: core.proxy_https.
                       type: string
+                      x-muster-ref: none
                       maxLength: 300
                       x-kubernetes-validations:
                         - rule: self.matches(r'^https?://([A-Za-z0-9_.-]+|\[[0-9A-Fa-f:.]+\])(:([1-9][0-9]{0,3}|[1-5][0-9]{4}|6[0-4][0-9]{3}|65[0-4][0-9]{2}|655[0-2][0-9]|6553[0-5]))?/?$')
@@ -883,6 +931,7 @@ spec:
                           A domain, which includes its subdomains, or an IP address, either with an optional port; a subnet,
                           which matches URLs that have an IP address; or * for all.
                         type: string
+                        x-muster-ref: none
                         maxLength: 300
                         x-kubernetes-validations:
                           - rule: self.matches(r'^(\*|((\*?\.)?[A-Za-z0-9_][A-Za-z0-9_.-]*|\[[0-9A-Fa-f:.]+\])(:[0-9]{1,5})?|[0-9.]+/([12]?[0-9]|3[0-2])|[0-9A-Fa-f.]*:[0-9A-Fa-f:.]+(/([1-9]?[0-9]|1[01][0-9]|12[0-8]))?)$')
@@ -892,6 +941,7 @@ spec:
                         A Secret in muster-system with the keys username and password, for the proxies in http and https
                         (Basic authentication). Default none.
                       type: string
+                      x-muster-ref: { kind: Secret, namespace: muster-system, deletion: warn }
                       maxLength: 253
                       pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
             status:
@@ -914,6 +964,7 @@ spec:
                   description: >-
                     The cluster's unique id, fixed when it was created. LXD: volatile.uuid.
                   type: string
+                  x-muster-ref: none
                 featureLevel:
                   description: >-
                     The feature level that all members support, which increases with releases. It rises when an upgrade is
@@ -923,6 +974,7 @@ spec:
                 leader:
                   description: The name of the database leader, which also runs the controllers.
                   type: string
+                  x-muster-ref: { kind: Member, rename: follow }
                 memberCount:
                   description: The number of members, in any state.
                   type: integer
@@ -934,9 +986,11 @@ spec:
                     id:
                       description: Identifies the databases that Muster runs. A new value means that they were recreated.
                       type: string
+                      x-muster-ref: none
                     authority:
                       description: OVN's own CA certificate, in PEM.
                       type: string
+                      x-muster-ref: none
                     databases:
                       description: The members that run OVN's databases and northd.
                       type: array
@@ -949,9 +1003,11 @@ spec:
                           member:
                             description: The name of the Member.
                             type: string
+                            x-muster-ref: { kind: Member, rename: follow }
                           address:
                             description: The IP address on which it serves them.
                             type: string
+                            x-muster-ref: none
                           since:
                             description: When the member was chosen. Any older database files on it are invalid.
                             type: string
@@ -966,6 +1022,7 @@ spec:
                       items:
                         description: An IP address.
                         type: string
+                        x-muster-ref: none
                     tunnelAddresses:
                       description: The members' tunnel endpoints. Instances may not send tunnel traffic to them.
                       type: array
@@ -973,6 +1030,7 @@ spec:
                       items:
                         description: An IP address.
                         type: string
+                        x-muster-ref: none
                 acme:
                   description: The state of the certificate for spec.acme; see also the ACMECertificateIssued condition.
                   type: object
@@ -992,11 +1050,13 @@ spec:
                     settings:
                       description: A digest of the settings used for the last request.
                       type: string
+                      x-muster-ref: none
                     limitedBy:
                       description: >-
                         The ACME directory whose rate limit lasts until nextAttemptAt. Changing other settings does not end the
                         wait.
                       type: string
+                      x-muster-ref: none
                 shutdown:
                   description: The progress of spec.shutdown.
                   type: object
@@ -1005,6 +1065,7 @@ spec:
                     request:
                       description: The spec.shutdown.request of this shutdown.
                       type: string
+                      x-muster-ref: none
                     state:
                       description: 'Down: the hosts may be powered off. Ended: the cluster is in service again.'
                       type: string
@@ -1016,6 +1077,7 @@ spec:
                     message:
                       description: What the shutdown is waiting for, or why it ended.
                       type: string
+                      x-muster-ref: none
                     members:
                       description: The members that were in service when it began. The restart of one of them ends it.
                       type: array
@@ -1023,6 +1085,7 @@ spec:
                       items:
                         description: The name of a Member.
                         type: string
+                        x-muster-ref: { kind: Member, rename: follow }
                     problems:
                       description: What did not stop cleanly, in at most 100 entries.
                       type: array
@@ -1030,6 +1093,7 @@ spec:
                       items:
                         description: One problem.
                         type: string
+                        x-muster-ref: none
                 upgrade:
                   description: The progress of spec.upgrade.
                   type: object
@@ -1038,6 +1102,7 @@ spec:
                     request:
                       description: The spec.upgrade.request of this upgrade.
                       type: string
+                      x-muster-ref: none
                     state:
                       description: Paused means that a step failed or timed out; a new request resumes the upgrade.
                       type: string
@@ -1045,6 +1110,7 @@ spec:
                     member:
                       description: The member that is being upgraded. Absent between two members.
                       type: string
+                      x-muster-ref: { kind: Member, rename: follow }
                     step:
                       description: The current step on that member.
                       type: string
@@ -1056,12 +1122,14 @@ spec:
                     message:
                       description: What the upgrade is doing or waiting for, or why it is paused.
                       type: string
+                      x-muster-ref: none
                     done:
                       description: The members that have been upgraded.
                       type: array
                       items:
                         description: The name of a member.
                         type: string
+                        x-muster-ref: { kind: Member, rename: follow }
                 upgradeHold:
                   description: >-
                     Present while a member supports a higher feature level than the cluster's. A leader of 0.4.0 neither updates nor
@@ -1080,12 +1148,14 @@ spec:
                     message:
                       description: What the end of the hold waits for.
                       type: string
+                      x-muster-ref: none
                     waiting:
                       description: The fixes and features that need the new level.
                       type: array
                       items:
                         description: A summary.
                         type: string
+                        x-muster-ref: none
                 wireGuardPeers:
                   description: The members' WireGuard tunnels; absent without spec.tunnelEncryption.
                   type: array
@@ -1098,17 +1168,21 @@ spec:
                       member:
                         description: The name of the Member.
                         type: string
+                        x-muster-ref: { kind: Member, rename: follow }
                       address:
                         description: Its IPv4 address inside the tunnels.
                         type: string
+                        x-muster-ref: none
                         pattern: ^[0-9.]{7,15}$
                       endpoint:
                         description: The IP address at which the others reach it; absent if that is not known.
                         type: string
+                        x-muster-ref: none
                         pattern: ^[0-9a-f:.]{2,45}$
                       publicKey:
                         description: Its public key; absent until it has reported one.
                         type: string
+                        x-muster-ref: none
                         pattern: ^[A-Za-z0-9+/]{43}=$
                 voterCount:
                   description: The number of database voters, including the leader.

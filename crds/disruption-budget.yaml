@@ -76,6 +76,7 @@ spec:
                       additionalProperties:
                         description: The value of the label.
                         type: string
+                        x-muster-ref: none
                         maxLength: 63
                     matchExpressions:
                       description: Further requirements, all of which must match.
@@ -90,6 +91,7 @@ spec:
                           key:
                             description: The label.
                             type: string
+                            x-muster-ref: none
                             maxLength: 317
                           operator:
                             description: How the label relates to the values.
@@ -103,6 +105,7 @@ spec:
                             items:
                               description: One value.
                               type: string
+                              x-muster-ref: none
                               maxLength: 63
                 minAvailable:
                   description: The number of instances that must stay available.

@@ -77,6 +77,7 @@ spec:
                 member:
                   description: The name of the Member whose host it powers off.
                   type: string
+                  x-muster-ref: { kind: Member, rename: follow, deletion: warn }
                   minLength: 1
                   maxLength: 253
                 remote:
@@ -88,11 +89,13 @@ spec:
                     cluster:
                       description: The name of the ClusterLink.
                       type: string
+                      x-muster-ref: { kind: ClusterLink, deletion: warn }
                       minLength: 1
                       maxLength: 63
                     member:
                       description: The name of the Member in that cluster.
                       type: string
+                      x-muster-ref: none
                       minLength: 1
                       maxLength: 253
                 agent:
@@ -100,6 +103,7 @@ spec:
                     A program from the package fence-agents, such as fence_ipmilan, or your own with the same interface. It must
                     be installed on every member that can become the leader.
                   type: string
+                  x-muster-ref: none
                   pattern: ^fence_[a-z0-9_]{1,60}$
                 options:
                   description: >-
@@ -109,21 +113,25 @@ spec:
                   additionalProperties:
                     description: The value of the option, in one line.
                     type: string
+                    x-muster-ref: none
                     maxLength: 4096
                 secretName:
                   description: A Secret in the namespace muster-system whose keys are further options, such as password.
                   type: string
+                  x-muster-ref: { kind: Secret, namespace: muster-system, deletion: warn }
                   minLength: 1
                   maxLength: 253
                 description:
                   description: A free-form description.
                   type: string
+                  x-muster-ref: none
                   maxLength: 1024
                 group:
                   description: >-
                     Devices of the same member with the same group must all succeed, such as the outlets of two power
                     supplies. A group needs at least two devices. Default none: this device alone switches the host off.
                   type: string
+                  x-muster-ref: none
                   maxLength: 63
                   pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
             status:

@@ -75,6 +75,7 @@ spec:
                     https://HOST/PATH, http://HOST/PATH or ssh://USER@HOST/PATH, each with an optional port. A server outside the
                     public Internet must be in gitServers of the Cluster.
                   type: string
+                  x-muster-ref: none
                   maxLength: 1024
                   x-kubernetes-validations:
                     - rule: >-
@@ -83,22 +84,26 @@ spec:
                 branch:
                   description: The branch to follow. Without a branch, tag or commit, the server's default branch is used.
                   type: string
+                  x-muster-ref: none
                   maxLength: 255
                   pattern: ^[A-Za-z0-9_][A-Za-z0-9_./+@-]*$
                 tag:
                   description: The tag to follow.
                   type: string
+                  x-muster-ref: none
                   maxLength: 255
                   pattern: ^[A-Za-z0-9_][A-Za-z0-9_./+@-]*$
                 commit:
                   description: The commit to pin, by its full ID.
                   type: string
+                  x-muster-ref: none
                   pattern: ^([0-9a-f]{40}|[0-9a-f]{64})$
                 path:
                   description: >-
                     The directory, such as clusters/home; default: the whole repository. If it has a kustomization.yaml, it is
                     built with kustomize. Otherwise all .yaml, .yml and .json files below it are applied.
                   type: string
+                  x-muster-ref: none
                   maxLength: 1024
                   pattern: ^\.?[A-Za-z0-9_][A-Za-z0-9_.+@-]*(/\.?[A-Za-z0-9_][A-Za-z0-9_.+@-]*)*$
                 serviceAccountName:
@@ -106,6 +111,7 @@ spec:
                     The ServiceAccount in this namespace whose permissions are used to apply the objects. Writing the spec
                     requires permission to create a token for it.
                   type: string
+                  x-muster-ref: { kind: ServiceAccount, deletion: warn }
                   maxLength: 253
                   pattern: ^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$
                 secretName:
@@ -113,6 +119,7 @@ spec:
                     A Secret in this namespace: for HTTPS, any of username, password and ca.crt; for SSH, ssh-privatekey and
                     known_hosts.
                   type: string
+                  x-muster-ref: { kind: Secret, deletion: warn }
                   maxLength: 253
                   pattern: ^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$
                 webhookSecretName:
@@ -120,6 +127,7 @@ spec:
                     A Secret in this namespace with the key token. It enables webhooks at /muster/v1/git/NAMESPACE/NAME on every
                     member.
                   type: string
+                  x-muster-ref: { kind: Secret, deletion: warn }
                   maxLength: 253
                   pattern: ^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$
                 signedBy:
@@ -132,6 +140,7 @@ spec:
                     description: >-
                       A public key: an SSH key line, or an armored GnuPG block.
                     type: string
+                    x-muster-ref: none
                     maxLength: 32768
                     pattern: ^((ssh|ecdsa|sk)-[a-z0-9@.-]+ [A-Za-z0-9+/=]+( [^\n]*)?\n?$|-----BEGIN PGP PUBLIC KEY BLOCK-----)
                 intervalSeconds:
@@ -167,6 +176,7 @@ spec:
                 approvedCommit:
                   description: The full ID of a commit that is applied in spite of hold. "muster git approve" sets it.
                   type: string
+                  x-muster-ref: none
                   pattern: ^([0-9a-f]{40}|[0-9a-f]{64})$
                   maxLength: 64
                 suspend:
@@ -175,6 +185,7 @@ spec:
                 description:
                   description: A free-form description.
                   type: string
+                  x-muster-ref: none
                   maxLength: 1024
             status:
               description: Ready means that the newest commit is applied. Drifted means that objects differ from it.
@@ -196,15 +207,19 @@ spec:
                     id:
                       description: Its id.
                       type: string
+                      x-muster-ref: none
                     author:
                       description: The author, as stated in the commit.
                       type: string
+                      x-muster-ref: none
                     subject:
                       description: The first line of its message.
                       type: string
+                      x-muster-ref: none
                     path:
                       description: The directory that was applied.
                       type: string
+                      x-muster-ref: none
                 objectCount:
                   description: The number of managed objects.
                   type: integer
@@ -212,6 +227,7 @@ spec:
                 syncRequest:
                   description: The last value of the annotation muster.dev/sync-request that was handled.
                   type: string
+                  x-muster-ref: none
                 problems:
                   description: Why a commit was refused, or an object was not applied. The first 50.
                   type: array
@@ -219,6 +235,7 @@ spec:
                   items:
                     description: The file, the line, the object, and what is wrong with it.
                     type: string
+                    x-muster-ref: none
                 drift:
                   description: The objects that differ from the commit and were not reverted. The first 50.
                   type: array
@@ -231,6 +248,7 @@ spec:
                       object:
                         description: Its kind, namespace and name.
                         type: string
+                        x-muster-ref: none
                       fields:
                         description: The first 10 fields that differ; none if the object was deleted.
                         type: array
@@ -238,6 +256,7 @@ spec:
                         items:
                           description: A path such as .spec.resources.cpus.
                           type: string
+                          x-muster-ref: none
                       managers:
                         description: The managers that set them, according to managedFields. Removing a field records no manager.
                         type: array
@@ -245,6 +264,7 @@ spec:
                         items:
                           description: A field manager such as kubectl-edit.
                           type: string
+                          x-muster-ref: none
                 held:
                   description: The commit that waits for approval, and its plan.
                   type: object
@@ -253,9 +273,11 @@ spec:
                     commit:
                       description: The ID of the commit.
                       type: string
+                      x-muster-ref: none
                     summary:
                       description: The number of objects with each effect.
                       type: string
+                      x-muster-ref: none
                     plan:
                       description: The effects of the commit, the most severe first. The first 50.
                       type: array
@@ -263,6 +285,7 @@ spec:
                       items:
                         description: An object, an effect on it, and the details.
                         type: string
+                        x-muster-ref: none
                 leftOver:
                   description: Objects that were removed from the directory, but not deleted. The first 50.
                   type: array
@@ -270,6 +293,7 @@ spec:
                   items:
                     description: The kind, namespace and name of an object.
                     type: string
+                    x-muster-ref: none
                 conditions:
                   description: >-
                     Ready: the newest commit is applied. Drifted: objects differ from it. ManifestProblems: it was applied, but a

@@ -67,14 +67,17 @@ spec:
                       certificate:
                         description: The certificate, in PEM.
                         type: string
+                        x-muster-ref: none
                         maxLength: 16384
                       name:
                         description: The name that lxc config trust list shows.
                         type: string
+                        x-muster-ref: none
                         maxLength: 253
                 description:
                   description: A free-form description.
                   type: string
+                  x-muster-ref: none
                   maxLength: 1024
                 groups:
                   description: >-
@@ -89,6 +92,7 @@ spec:
                   items:
                     description: The name of a group. The only allowed name that begins with "system:" is system:masters.
                     type: string
+                    x-muster-ref: none
                     minLength: 1
                     maxLength: 253
                 trustToken:
@@ -105,10 +109,12 @@ spec:
                     name:
                       description: The name that the client's certificate gets.
                       type: string
+                      x-muster-ref: none
                       maxLength: 253
                     sha256:
                       description: The SHA-256 of the token's secret, in lower-case hex.
                       type: string
+                      x-muster-ref: none
                       maxLength: 64
                       pattern: ^[0-9a-f]{64}$
             status:

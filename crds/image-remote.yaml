@@ -57,6 +57,7 @@ spec:
                     The URL that contains streams/v1/index.json; for a registry, the prefix of its image names. With http://,
                     anyone on the network path can change what is downloaded.
                   type: string
+                  x-muster-ref: none
                   maxLength: 2048
                   pattern: ^https?://[^\s/@?#\\]+(/[^\s?#]*)?$
                 protocol:
@@ -69,10 +70,12 @@ spec:
                   description: >-
                     CA certificates in PEM that verify the server. Default: the host's CAs.
                   type: string
+                  x-muster-ref: none
                   maxLength: 65536
                 description:
                   description: A free-form description.
                   type: string
+                  x-muster-ref: none
                   maxLength: 1024
             status:
               description: Nothing is reported yet.

@@ -119,6 +119,7 @@ spec:
                         namespace: a unified image tarball with metadata.yaml and rootfs/. It must contain no slashes, and must
                         not be a link. The file may be deleted once the Imported condition is True.
                       type: string
+                      x-muster-ref: none
                       minLength: 1
                       maxLength: 255
                       pattern: ^[A-Za-z0-9_][A-Za-z0-9._+-]*$
@@ -127,6 +128,7 @@ spec:
                         The name of the Member that has the file. If omitted, the cluster chooses one (status.importer), and the
                         file is uploaded to the sub-resource content.
                       type: string
+                      x-muster-ref: { kind: Member, rename: follow }
                       minLength: 1
                       maxLength: 253
                     url:
@@ -134,11 +136,13 @@ spec:
                         The URL of a unified image tarball. Its host must be on the public Internet, unless the URL is below that
                         of an ImageRemote. http:// also requires the digest.
                       type: string
+                      x-muster-ref: none
                       maxLength: 2048
                       pattern: ^https?://[^\s/@?#\\]+/\S*$
                     remote:
                       description: The name of an ImageRemote, such as images or ubuntu.
                       type: string
+                      x-muster-ref: { kind: ImageRemote, deletion: warn }
                       minLength: 1
                       maxLength: 253
                     alias:
@@ -148,6 +152,7 @@ spec:
                         debian/13/arm64 selects another architecture. A fingerprint, or a unique prefix of one, selects one
                         version. In a registry, write NAME, NAME:TAG or NAME@sha256:DIGEST.
                       type: string
+                      x-muster-ref: none
                       minLength: 1
                       maxLength: 253
                       pattern: ^[A-Za-z0-9][A-Za-z0-9._+:@/-]*$
@@ -156,6 +161,7 @@ spec:
                         The name of a Snapshot in the same namespace to create the image from. The snapshot may be deleted once
                         the Imported condition is True.
                       type: string
+                      x-muster-ref: { kind: Snapshot }
                       minLength: 1
                       maxLength: 253
                     compression:
@@ -170,6 +176,7 @@ spec:
                     read even if a member already has this content. If omitted, any file is accepted, and status.digest reports
                     its digest. LXD: fingerprint.
                   type: string
+                  x-muster-ref: none
                   pattern: ^sha256:[0-9a-f]{64}$
                 type:
                   description: >-
@@ -187,6 +194,7 @@ spec:
                     Any string, such as the time. Each change immediately checks the remote for a newer version, or publishes the
                     snapshot in spec.source again. LXD: lxc image refresh, lxc publish --reuse.
                   type: string
+                  x-muster-ref: none
                   maxLength: 64
                 cached:
                   description: >-
@@ -202,6 +210,7 @@ spec:
                 description:
                   description: A free-form description.
                   type: string
+                  x-muster-ref: none
                   maxLength: 1024
             status:
               description: What the members and the controllers report.
@@ -222,6 +231,7 @@ spec:
                 digest:
                   description: The SHA-256 of the file, as "sha256:" and 64 hex digits. Only an update changes it.
                   type: string
+                  x-muster-ref: none
                 metadataBytes:
                   description: >-
                     For a split image, the size of the first file, which contains the metadata. The digest and the content cover
@@ -231,6 +241,7 @@ spec:
                 importer:
                   description: Internal. The member that imports it from its url, remote or snapshot. Set by the controller.
                   type: string
+                  x-muster-ref: { kind: Member, rename: follow }
                 sizeBytes:
                   description: Size of the file, in bytes.
                   type: integer
@@ -238,6 +249,7 @@ spec:
                 architecture:
                   description: The architecture that it runs on, from its metadata, such as x86_64.
                   type: string
+                  x-muster-ref: none
                 createdAt:
                   description: When the image was built, from its metadata.
                   type: string
@@ -250,6 +262,7 @@ spec:
                   additionalProperties:
                     description: The value of the property.
                     type: string
+                    x-muster-ref: none
                 templates:
                   description: The files that its templates write into each instance.
                   type: array
@@ -257,13 +270,18 @@ spec:
                   items:
                     description: A path inside the instance.
                     type: string
+                    x-muster-ref: none
                 checkedAt:
                   description: When the remote was last checked for a newer version. The UpToDate condition has the result.
                   type: string
                   format: date-time
+                updateRejected:
+                  description: Whether the last update has failed for a cause that a retry would not remove.
+                  type: boolean
                 refreshed:
                   description: The value of spec.refresh at that time.
                   type: string
+                  x-muster-ref: none
                 wantedMembers:
                   description: Internal. The names of the members that the controller chose to keep a copy.
                   type: array
@@ -271,6 +289,7 @@ spec:
                   items:
                     description: The name of a Member.
                     type: string
+                    x-muster-ref: { kind: Member, rename: follow }
                 members:
                   description: The copy on each member. Each entry is written by that member.
                   type: array
@@ -284,6 +303,7 @@ spec:
                       name:
                         description: The name of the Member.
                         type: string
+                        x-muster-ref: { kind: Member, rename: follow }
                       state:
                         description: >-
                           Ready: complete and verified. Fetching: being copied from another member. Failed: the copy failed, and
@@ -293,6 +313,7 @@ spec:
                       message:
                         description: The progress, or what went wrong.
                         type: string
+                        x-muster-ref: none
                 conditions:
                   description: >-
                     Imported is reported by the member that imports the image. Replicated is True when every chosen member has a

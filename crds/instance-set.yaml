@@ -86,12 +86,14 @@ spec:
                           additionalProperties:
                             description: The value of the label.
                             type: string
+                            x-muster-ref: none
                             maxLength: 63
                     spec:
                       description: >-
                         An Instance spec, validated as one; see "kubectl explain instance.spec". A PlacementGroup in its placement
                         spreads the instances over the members.
                       type: object
+                      x-muster-ref: { embeds: InstanceSpec }
                       maxProperties: 100
                       x-kubernetes-preserve-unknown-fields: true
                 mustSurvive:
@@ -151,6 +153,7 @@ spec:
                     Any string, such as the time. Each change restarts the running instances within the limits of updateStrategy,
                     and keeps their disks. Removing the field has no effect. Set by "muster rollout restart".
                   type: string
+                  x-muster-ref: none
                   minLength: 1
                   maxLength: 64
                 minReadySeconds:
@@ -195,6 +198,7 @@ spec:
                           name:
                             description: The name of the claim.
                             type: string
+                            x-muster-ref: none
                             maxLength: 63
                       spec:
                         description: These fields of a StorageVolume spec.
@@ -204,10 +208,12 @@ spec:
                           pool:
                             description: The StoragePool of the volumes.
                             type: string
+                            x-muster-ref: { kind: StoragePool, deletion: warn }
                             maxLength: 253
                           size:
                             description: The size limit of each volume, such as 20GiB. Default unlimited.
                             type: string
+                            x-muster-ref: none
                             maxLength: 32
                           contentType:
                             description: filesystem, the default, or block for virtual machines.
@@ -229,6 +235,7 @@ spec:
                   description: >-
                     The user who last changed the spec. The audit log has the deletions of replicas under that user.
                   type: string
+                  x-muster-ref: none
                 profileLimits:
                   description: >-
                     Internal. The profiles of its templates that a user who may not get all Secrets and ConfigMaps has named.
@@ -242,9 +249,11 @@ spec:
                       name:
                         description: The name of the Profile.
                         type: string
+                        x-muster-ref: { kind: Profile }
                       uid:
                         description: The UID of the Profile that had this name then, to which no limit applies.
                         type: string
+                        x-muster-ref: none
                       readable:
                         description: What the user who named the profile could get, at most 100 entries.
                         type: array
@@ -252,6 +261,7 @@ spec:
                         items:
                           description: Secret/NAME or ConfigMap/NAME. The name * stands for all.
                           type: string
+                          x-muster-ref: none
                 replicas:
                   description: The current number of instances.
                   type: integer
@@ -267,9 +277,11 @@ spec:
                 selector:
                   description: The label selector of the instances.
                   type: string
+                  x-muster-ref: none
                 stableHash:
                   description: The hash of the template of the last complete rollout.
                   type: string
+                  x-muster-ref: none
                 revisions:
                   description: The current template and former ones, oldest first.
                   type: array
@@ -285,6 +297,7 @@ spec:
                       hash:
                         description: The value of the label muster.dev/template-hash on its instances.
                         type: string
+                        x-muster-ref: none
                       createdAt:
                         description: When it became the current template.
                         type: string
@@ -292,9 +305,11 @@ spec:
                       changeCause:
                         description: The annotation kubernetes.io/change-cause of the set at that time, up to 256 characters.
                         type: string
+                        x-muster-ref: none
                       template:
                         description: The value of spec.template.
                         type: object
+                        x-muster-ref: { embeds: InstanceTemplate }
                         x-kubernetes-preserve-unknown-fields: true
                 rollout:
                   description: The in-place rollout that is in progress, or that failed for the current template.
@@ -304,9 +319,11 @@ spec:
                     id:
                       description: Identifies this attempt. Its snapshots are named INSTANCE.rollout-ID.
                       type: string
+                      x-muster-ref: none
                     hash:
                       description: The hash of the template that it rolls out.
                       type: string
+                      x-muster-ref: none
                     phase:
                       description: >-
                         Updating, then RollingBack if an instance does not become ready. RolledBack and RollbackFailed are final;
@@ -316,6 +333,7 @@ spec:
                     message:
                       description: Why it failed.
                       type: string
+                      x-muster-ref: none
                     replicas:
                       description: Internal. The instances that it has begun to change, with what a rollback needs.
                       type: array
@@ -327,18 +345,23 @@ spec:
                           name:
                             description: The name of the instance.
                             type: string
+                            x-muster-ref: { kind: Instance }
                           uid:
                             description: The uid of the instance.
                             type: string
+                            x-muster-ref: none
                           hash:
                             description: The hash of its former template.
                             type: string
+                            x-muster-ref: none
                           overrides:
                             description: The fields of its former spec that differed from that template, as JSON.
                             type: string
+                            x-muster-ref: none
                           diskID:
                             description: The disk that its snapshot is of. Absent if it had no disk.
                             type: string
+                            x-muster-ref: none
                           wasReady:
                             description: Whether it was ready, so that a rollback waits for it.
                             type: boolean

@@ -152,6 +152,7 @@ spec:
                     The name of an Image in the same namespace. It is used when the instance is created, and can be changed later
                     only with rebuild or rebuildOnImageUpdate. A virtual machine without an image starts with an empty disk.
                   type: string
+                  x-muster-ref: { kind: Image, deletion: block }
                   minLength: 1
                   maxLength: 253
                 profiles:
@@ -164,6 +165,7 @@ spec:
                   items:
                     description: The name of a Profile.
                     type: string
+                    x-muster-ref: { kind: Profile, rename: follow, deletion: block, restore: require }
                     minLength: 1
                     maxLength: 253
                 running:
@@ -182,6 +184,7 @@ spec:
                     its disk is transferred to or from another cluster. Remove it only if you know that the instance is not
                     running there.
                   type: string
+                  x-muster-ref: none
                   minLength: 1
                   maxLength: 64
                 live:
@@ -200,15 +203,18 @@ spec:
                     cluster:
                       description: The ClusterLink to the other cluster.
                       type: string
+                      x-muster-ref: { kind: ClusterLink }
                       maxLength: 253
                     name:
                       description: For Receive, the name of the original.
                       type: string
+                      x-muster-ref: none
                       maxLength: 63
                       pattern: ^[a-z]([a-z0-9-]*[a-z0-9])?$
                     uid:
                       description: For Receive, the uid of the original.
                       type: string
+                      x-muster-ref: none
                       maxLength: 64
                 statefulStop:
                   description: >-
@@ -235,6 +241,7 @@ spec:
                     name:
                       description: Its name.
                       type: string
+                      x-muster-ref: { kind: [Snapshot], form: withKind }
                       minLength: 1
                       maxLength: 253
                 renamedFrom:
@@ -242,6 +249,7 @@ spec:
                     The name of an Instance in the same namespace whose root disk and snapshots this one takes over. That instance
                     is stopped and then deleted, which requires permission to delete it. Used once. LXD: lxc rename.
                   type: string
+                  x-muster-ref: { kind: Instance }
                   minLength: 1
                   maxLength: 63
                 moveToPool:
@@ -249,6 +257,7 @@ spec:
                     Moves the root disk with its snapshots into this pool on the same member. The root device must name the same pool. A running
                     instance is stopped for the copy. Neither pool may be shared. LXD: lxc move --storage.
                   type: string
+                  x-muster-ref: { kind: StoragePool }
                   minLength: 1
                   maxLength: 253
                 rebuild:
@@ -257,6 +266,7 @@ spec:
                     starts it again if it should run. The root disk's data is lost; snapshots and volumes are kept. Removing the
                     field has no effect, and a former value is refused. Prefer an Operation. LXD: lxc rebuild.
                   type: string
+                  x-muster-ref: none
                   minLength: 1
                   maxLength: 64
                 rebuildOnImageUpdate:
@@ -281,6 +291,7 @@ spec:
                       items:
                         description: One argument.
                         type: string
+                        x-muster-ref: none
                         maxLength: 65536
                     args:
                       description: The arguments after the entry point. Replaces the image's command.
@@ -290,21 +301,25 @@ spec:
                       items:
                         description: One argument.
                         type: string
+                        x-muster-ref: none
                         maxLength: 65536
                     workingDir:
                       description: >-
                         The working directory, which is created if it is missing. Incus: oci.cwd.
                       type: string
+                      x-muster-ref: none
                       maxLength: 4096
                       pattern: ^/
                     user:
                       description: "A number up to 65535, or a name in the image's /etc/passwd. Incus: oci.uid."
                       type: string
+                      x-muster-ref: none
                       pattern: ^[A-Za-z0-9_][A-Za-z0-9_.-]{0,63}$
                     group:
                       description: >-
                         A number, or a name in the image's /etc/group. Default: the user's groups. Incus: oci.gid.
                       type: string
+                      x-muster-ref: none
                       pattern: ^[A-Za-z0-9_][A-Za-z0-9_.-]{0,63}$
                     additionalGroups:
                       description: 'More groups for the user, besides its own. Compose: group_add.'
@@ -314,11 +329,13 @@ spec:
                       items:
                         description: A number, or a name in the image's /etc/group.
                         type: string
+                        x-muster-ref: none
                         pattern: ^[A-Za-z0-9_][A-Za-z0-9_.-]{0,63}$
                     stopSignal:
                       description: >-
                         The signal that stops the application, such as SIGQUIT. Default: the image's, or SIGTERM.
                       type: string
+                      x-muster-ref: none
                       pattern: ^[A-Za-z0-9+-]{1,16}$
                     capabilities:
                       description: >-
@@ -445,6 +462,7 @@ spec:
                         The host name that the application sees. It is not a DNS name, unless dnsAliases lists it too. Default: the
                         instance's name. Compose: hostname.
                       type: string
+                      x-muster-ref: none
                       pattern: ^[A-Za-z0-9_][A-Za-z0-9_.-]{0,63}$
                     environment:
                       description: >-
@@ -458,6 +476,7 @@ spec:
                       additionalProperties:
                         description: The value of the variable.
                         type: string
+                        x-muster-ref: none
                         maxLength: 65536
                     extraHosts:
                       description: 'More entries for /etc/hosts. Compose: extra_hosts.'
@@ -472,10 +491,12 @@ spec:
                           name:
                             description: The host name.
                             type: string
+                            x-muster-ref: none
                             pattern: ^[A-Za-z0-9_][A-Za-z0-9_.-]{0,252}$
                           address:
                             description: An IP address, or "gateway" for the router that DHCP names. On a bridge, that is the member.
                             type: string
+                            x-muster-ref: none
                             maxLength: 45
                             pattern: ^(gateway|[0-9]{1,3}(\.[0-9]{1,3}){3}|[0-9A-Fa-f]*:[0-9A-Fa-f:.]+)$
                     nameServers:
@@ -488,6 +509,7 @@ spec:
                       items:
                         description: An IP address.
                         type: string
+                        x-muster-ref: none
                         maxLength: 45
                         pattern: ^([0-9]{1,3}(\.[0-9]{1,3}){3}|[0-9A-Fa-f]*:[0-9A-Fa-f:.]+)$
                     searchDomains:
@@ -498,6 +520,7 @@ spec:
                       items:
                         description: A domain.
                         type: string
+                        x-muster-ref: none
                         pattern: ^[A-Za-z0-9_][A-Za-z0-9_.-]{0,252}$
                 restore:
                   description: >-
@@ -511,11 +534,13 @@ spec:
                     snapshot:
                       description: The name of the Snapshot, in the same namespace.
                       type: string
+                      x-muster-ref: { kind: Snapshot }
                       minLength: 1
                       maxLength: 253
                     request:
                       description: Any string, such as the time. A new value restores the same snapshot again.
                       type: string
+                      x-muster-ref: none
                       maxLength: 64
                 snapshots:
                   description: Scheduled snapshots.
@@ -528,12 +553,14 @@ spec:
                         start; separate several with ", ". LXD:
                         snapshots.schedule.
                       type: string
+                      x-muster-ref: none
                       maxLength: 256
                     expiry:
                       description: >-
                         How long each snapshot is kept, such as "7d" or "1w 12H"; the units are S, M, H, d, w, m, y. Default:
                         forever. LXD: snapshots.expiry.
                       type: string
+                      x-muster-ref: none
                       maxLength: 64
                       pattern: ^([0-9]{1,9}[SMHdwmy]( +|$))*$
                     withVolumes:
@@ -554,6 +581,7 @@ spec:
                 description:
                   description: A free-form description.
                   type: string
+                  x-muster-ref: none
                   maxLength: 1024
                 dnsAliases:
                   description: >-
@@ -565,6 +593,7 @@ spec:
                   items:
                     description: A name in lower case, such as shop_db.
                     type: string
+                    x-muster-ref: none
                     maxLength: 63
                     pattern: ^[a-z0-9_][a-z0-9_-]*(\.[a-z0-9_][a-z0-9_-]*)*$
                 architecture:
@@ -602,18 +631,21 @@ spec:
                         fields. The member must have the architecture, devices and capacity. An instance on another member moves
                         there with its snapshots as soon as the member is available. LXD: --target=MEMBER.
                       type: string
+                      x-muster-ref: { kind: Member, rename: follow, deletion: warn, restore: drop }
                       minLength: 1
                       maxLength: 253
                     clusterGroup:
                       description: >-
                         Places the instance on a member of this ClusterGroup. LXD: --target=@GROUP.
                       type: string
+                      x-muster-ref: { kind: ClusterGroup, rename: follow, deletion: block, restore: drop }
                       minLength: 1
                       maxLength: 253
                     placementGroup:
                       description: >-
                         Applies the policy of this PlacementGroup in the same namespace. LXD: placement.group.
                       type: string
+                      x-muster-ref: { kind: PlacementGroup, deletion: block, restore: require }
                       minLength: 1
                       maxLength: 253
                     priority:
@@ -646,6 +678,7 @@ spec:
                                 additionalProperties:
                                   description: The value of the label.
                                   type: string
+                                  x-muster-ref: none
                                   maxLength: 253
                               matchExpressions:
                                 description: Requirements that must all match.
@@ -663,6 +696,7 @@ spec:
                                     key:
                                       description: The name of the label.
                                       type: string
+                                      x-muster-ref: none
                                       minLength: 1
                                       maxLength: 317
                                     operator:
@@ -677,6 +711,7 @@ spec:
                                       items:
                                         description: A value of the label.
                                         type: string
+                                        x-muster-ref: none
                                         maxLength: 253
                           weight:
                             description: With a weight, 1 to 100, it is a preference; without, a requirement.
@@ -706,6 +741,7 @@ spec:
                                 additionalProperties:
                                   description: The value of the label.
                                   type: string
+                                  x-muster-ref: none
                                   maxLength: 253
                               matchExpressions:
                                 description: Requirements that must all match.
@@ -723,6 +759,7 @@ spec:
                                     key:
                                       description: The name of the label.
                                       type: string
+                                      x-muster-ref: none
                                       minLength: 1
                                       maxLength: 317
                                     operator:
@@ -737,12 +774,14 @@ spec:
                                       items:
                                         description: A value of the label.
                                         type: string
+                                        x-muster-ref: none
                                         maxLength: 253
                           topologyKey:
                             description: >-
                               A member label; members with the same value form one topology domain. Every member has
                               kubernetes.io/hostname, and its failure domain as topology.kubernetes.io/zone.
                             type: string
+                            x-muster-ref: none
                             minLength: 1
                             maxLength: 317
                           weight:
@@ -774,6 +813,7 @@ spec:
                                 additionalProperties:
                                   description: The value of the label.
                                   type: string
+                                  x-muster-ref: none
                                   maxLength: 253
                               matchExpressions:
                                 description: Requirements that must all match.
@@ -791,6 +831,7 @@ spec:
                                     key:
                                       description: The name of the label.
                                       type: string
+                                      x-muster-ref: none
                                       minLength: 1
                                       maxLength: 317
                                     operator:
@@ -805,12 +846,14 @@ spec:
                                       items:
                                         description: A value of the label.
                                         type: string
+                                        x-muster-ref: none
                                         maxLength: 253
                           topologyKey:
                             description: >-
                               A member label; members with the same value form one topology domain. Every member has
                               kubernetes.io/hostname, and its failure domain as topology.kubernetes.io/zone.
                             type: string
+                            x-muster-ref: none
                             minLength: 1
                             maxLength: 317
                           weight:
@@ -840,6 +883,7 @@ spec:
                                 additionalProperties:
                                   description: The value of the label.
                                   type: string
+                                  x-muster-ref: none
                                   maxLength: 253
                               matchExpressions:
                                 description: Requirements that must all match.
@@ -857,6 +901,7 @@ spec:
                                     key:
                                       description: The name of the label.
                                       type: string
+                                      x-muster-ref: none
                                       minLength: 1
                                       maxLength: 317
                                     operator:
@@ -871,12 +916,14 @@ spec:
                                       items:
                                         description: A value of the label.
                                         type: string
+                                        x-muster-ref: none
                                         maxLength: 253
                           topologyKey:
                             description: >-
                               A member label; members with the same value form one topology domain. Every member has
                               kubernetes.io/hostname, and its failure domain as topology.kubernetes.io/zone.
                             type: string
+                            x-muster-ref: none
                             minLength: 1
                             maxLength: 317
                           maxSkew:
@@ -950,6 +997,7 @@ spec:
                       description: >-
                         The Member that keeps the copy, unless the instance itself is on it. By default the scheduler chooses.
                       type: string
+                      x-muster-ref: { kind: Member, rename: follow, deletion: warn, restore: drop }
                       minLength: 1
                       maxLength: 253
                 resources:
@@ -968,6 +1016,7 @@ spec:
                       description: >-
                         The host CPUs that the instance may use, such as "0-3,7". Default: any. LXD: limits.cpu with a set.
                       type: string
+                      x-muster-ref: none
                       maxLength: 1024
                       pattern: ^[0-9]+(-[0-9]+)?(,[0-9]+(-[0-9]+)?)*$
                     cpuAllowance:
@@ -976,6 +1025,7 @@ spec:
                         instance without an allowance. "25ms/100ms" is a hard limit: that much CPU time in each period. Default
                         100%. LXD: limits.cpu.allowance.
                       type: string
+                      x-muster-ref: none
                       pattern: ^([1-9][0-9]{0,3}%|[1-9][0-9]{0,6}ms/([1-9][0-9]{0,2}|1000)ms)$
                     cpuPriority:
                       description: >-
@@ -991,6 +1041,7 @@ spec:
                         optional B: "512Mi", "512MiB", "2GB". Or a percentage of the member's memory, from "1%" to "100%".
                         Default: all of the host's memory, or 1GiB for a virtual machine. LXD: limits.memory.
                       type: string
+                      x-muster-ref: none
                       maxLength: 32
                       pattern: ^([0-9]+(\.[0-9]+)?([KMGTPE]iB?|[kKMGTPE]B?|B)?|([1-9][0-9]?|100)%)$
                       x-kubernetes-validations:
@@ -1001,6 +1052,7 @@ spec:
                         A soft memory limit, as a size like that of memory. Above it, the instance is throttled and its memory is
                         reclaimed. Default: none. LXD: limits.memory with limits.memory.enforce=soft.
                       type: string
+                      x-muster-ref: none
                       maxLength: 32
                       pattern: ^[0-9]+(\.[0-9]+)?([KMGTPE]iB?|[kKMGTPE]B?|B)?$
                     hugePages:
@@ -1013,6 +1065,7 @@ spec:
                         The swap limit, in addition to memory: a size, which requires a memory limit; 0 for none; or "unlimited",
                         the default. LXD: limits.memory.swap, where false is 0 and true is unlimited.
                       type: string
+                      x-muster-ref: none
                       maxLength: 32
                       pattern: ^([0-9]+(\.[0-9]+)?([KMGTPE]iB?|[kKMGTPE]B?|B)?|unlimited)$
                     processes:
@@ -1042,17 +1095,20 @@ spec:
                       description: >-
                         The user data, such as a document that begins with "#cloud-config". LXD: cloud-init.user-data.
                       type: string
+                      x-muster-ref: none
                       maxLength: 65536
                     vendorData:
                       description: >-
                         The vendor data, usually from the cluster's operator; user data overrides it. LXD: cloud-init.vendor-data.
                       type: string
+                      x-muster-ref: none
                       maxLength: 65536
                     networkConfig:
                       description: >-
                         The network configuration. Default for a container: that of the image's templates, else DHCP on each
                         NIC. Default for a VM: DHCP on the first NIC. LXD: cloud-init.network-config.
                       type: string
+                      x-muster-ref: none
                       maxLength: 65536
                     userDataFrom:
                       description: The source of userData, which must be UTF-8 text.
@@ -1069,11 +1125,13 @@ spec:
                             name:
                               description: The name of the Secret.
                               type: string
+                              x-muster-ref: { kind: Secret, deletion: warn, restore: require }
                               maxLength: 253
                               pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                             key:
                               description: The key.
                               type: string
+                              x-muster-ref: none
                               maxLength: 253
                               pattern: ^\.?[-_A-Za-z0-9][-._A-Za-z0-9]*$
                             optional:
@@ -1087,11 +1145,13 @@ spec:
                             name:
                               description: The name of the ConfigMap.
                               type: string
+                              x-muster-ref: { kind: ConfigMap, deletion: warn, restore: require }
                               maxLength: 253
                               pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                             key:
                               description: The key.
                               type: string
+                              x-muster-ref: none
                               maxLength: 253
                               pattern: ^\.?[-_A-Za-z0-9][-._A-Za-z0-9]*$
                             optional:
@@ -1112,11 +1172,13 @@ spec:
                             name:
                               description: The name of the Secret.
                               type: string
+                              x-muster-ref: { kind: Secret, deletion: warn, restore: require }
                               maxLength: 253
                               pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                             key:
                               description: The key.
                               type: string
+                              x-muster-ref: none
                               maxLength: 253
                               pattern: ^\.?[-_A-Za-z0-9][-._A-Za-z0-9]*$
                             optional:
@@ -1130,11 +1192,13 @@ spec:
                             name:
                               description: The name of the ConfigMap.
                               type: string
+                              x-muster-ref: { kind: ConfigMap, deletion: warn, restore: require }
                               maxLength: 253
                               pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                             key:
                               description: The key.
                               type: string
+                              x-muster-ref: none
                               maxLength: 253
                               pattern: ^\.?[-_A-Za-z0-9][-._A-Za-z0-9]*$
                             optional:
@@ -1155,11 +1219,13 @@ spec:
                             name:
                               description: The name of the Secret.
                               type: string
+                              x-muster-ref: { kind: Secret, deletion: warn, restore: require }
                               maxLength: 253
                               pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                             key:
                               description: The key.
                               type: string
+                              x-muster-ref: none
                               maxLength: 253
                               pattern: ^\.?[-_A-Za-z0-9][-._A-Za-z0-9]*$
                             optional:
@@ -1173,11 +1239,13 @@ spec:
                             name:
                               description: The name of the ConfigMap.
                               type: string
+                              x-muster-ref: { kind: ConfigMap, deletion: warn, restore: require }
                               maxLength: 253
                               pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                             key:
                               description: The key.
                               type: string
+                              x-muster-ref: none
                               maxLength: 253
                               pattern: ^\.?[-_A-Za-z0-9][-._A-Za-z0-9]*$
                             optional:
@@ -1200,6 +1268,7 @@ spec:
                           value:
                             description: The keys, one on each line.
                             type: string
+                            x-muster-ref: none
                             maxLength: 16384
                             x-kubernetes-validations:
                               - rule: self.matches(r'^(([ \t\r]*(#.*)?|(.*[ \t])?(ssh|ecdsa|sk)-\S+[ \t]+AAAA.*)(\n|$))*$')
@@ -1219,11 +1288,13 @@ spec:
                                   name:
                                     description: The name of the Secret.
                                     type: string
+                                    x-muster-ref: { kind: Secret, deletion: warn, restore: require }
                                     maxLength: 253
                                     pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                                   key:
                                     description: The key.
                                     type: string
+                                    x-muster-ref: none
                                     maxLength: 253
                                     pattern: ^\.?[-_A-Za-z0-9][-._A-Za-z0-9]*$
                                   optional:
@@ -1237,11 +1308,13 @@ spec:
                                   name:
                                     description: The name of the ConfigMap.
                                     type: string
+                                    x-muster-ref: { kind: ConfigMap, deletion: warn, restore: require }
                                     maxLength: 253
                                     pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                                   key:
                                     description: The key.
                                     type: string
+                                    x-muster-ref: none
                                     maxLength: 253
                                     pattern: ^\.?[-_A-Za-z0-9][-._A-Za-z0-9]*$
                                   optional:
@@ -1267,6 +1340,7 @@ spec:
                       name:
                         description: The name of the variable.
                         type: string
+                        x-muster-ref: none
                         maxLength: 253
                         pattern: ^[A-Za-z_][A-Za-z0-9_.-]*$
                       value:
@@ -1274,6 +1348,7 @@ spec:
                           The value. $(NAME) is replaced by a variable of envFrom or of an earlier entry, and $$ by $.
                           Default: empty.
                         type: string
+                        x-muster-ref: none
                         maxLength: 32768
                       valueFrom:
                         description: The source of the value, which must be UTF-8 text without NUL.
@@ -1290,11 +1365,13 @@ spec:
                               name:
                                 description: The name of the Secret.
                                 type: string
+                                x-muster-ref: { kind: Secret, deletion: warn, restore: require }
                                 maxLength: 253
                                 pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                               key:
                                 description: The key.
                                 type: string
+                                x-muster-ref: none
                                 maxLength: 253
                                 pattern: ^\.?[-_A-Za-z0-9][-._A-Za-z0-9]*$
                               optional:
@@ -1308,11 +1385,13 @@ spec:
                               name:
                                 description: The name of the ConfigMap.
                                 type: string
+                                x-muster-ref: { kind: ConfigMap, deletion: warn, restore: require }
                                 maxLength: 253
                                 pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                               key:
                                 description: The key.
                                 type: string
+                                x-muster-ref: none
                                 maxLength: 253
                                 pattern: ^\.?[-_A-Za-z0-9][-._A-Za-z0-9]*$
                               optional:
@@ -1335,6 +1414,7 @@ spec:
                       prefix:
                         description: Put before each key.
                         type: string
+                        x-muster-ref: none
                         maxLength: 63
                         pattern: ^[A-Za-z_][A-Za-z0-9_.-]*$
                       secretRef:
@@ -1345,6 +1425,7 @@ spec:
                           name:
                             description: The name of the Secret.
                             type: string
+                            x-muster-ref: { kind: Secret, deletion: warn, restore: require }
                             maxLength: 253
                             pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                           optional:
@@ -1358,6 +1439,7 @@ spec:
                           name:
                             description: The name of the ConfigMap.
                             type: string
+                            x-muster-ref: { kind: ConfigMap, deletion: warn, restore: require }
                             maxLength: 253
                             pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                           optional:
@@ -1386,6 +1468,7 @@ spec:
                       path:
                         description: The absolute path of the directory. It hides what the disk has there.
                         type: string
+                        x-muster-ref: none
                         maxLength: 1024
                         pattern: ^(/[-\w.@+]+)+$
                       secretRef:
@@ -1396,6 +1479,7 @@ spec:
                           name:
                             description: The name of the Secret.
                             type: string
+                            x-muster-ref: { kind: Secret, deletion: warn, restore: require }
                             maxLength: 253
                             pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                           optional:
@@ -1409,6 +1493,7 @@ spec:
                           name:
                             description: The name of the ConfigMap.
                             type: string
+                            x-muster-ref: { kind: ConfigMap, deletion: warn, restore: require }
                             maxLength: 253
                             pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                           optional:
@@ -1428,20 +1513,24 @@ spec:
                             key:
                               description: The key.
                               type: string
+                              x-muster-ref: none
                               maxLength: 253
                               pattern: ^\.?[-_A-Za-z0-9][-._A-Za-z0-9]*$
                             path:
                               description: 'The name of the file, without a directory. Default: the key.'
                               type: string
+                              x-muster-ref: none
                               maxLength: 253
                               pattern: ^\.?[-_A-Za-z0-9][-._A-Za-z0-9]*$
                             mode:
                               description: The permissions of this file, in octal digits.
                               type: string
+                              x-muster-ref: none
                               pattern: ^0?[0-7]{3}$
                       mode:
                         description: 'The permissions of the files, in octal digits. Default: 0644.'
                         type: string
+                        x-muster-ref: none
                         pattern: ^0?[0-7]{3}$
                       uid:
                         description: 'The user ID that owns the files, in the instance. Default: 0.'
@@ -1470,6 +1559,7 @@ spec:
                       items:
                         description: The program, or an argument.
                         type: string
+                        x-muster-ref: none
                         maxLength: 4096
                     port:
                       description: A TCP port on which something in the instance must be listening.
@@ -1493,6 +1583,7 @@ spec:
                       items:
                         description: The program, or an argument.
                         type: string
+                        x-muster-ref: none
                         maxLength: 4096
                     after:
                       description: >-
@@ -1504,6 +1595,7 @@ spec:
                       items:
                         description: The program, or an argument.
                         type: string
+                        x-muster-ref: none
                         maxLength: 4096
                     timeoutSeconds:
                       description: The time after which "before" or "after" is killed and counts as failed. Default 60.
@@ -1524,6 +1616,7 @@ spec:
                       items:
                         description: The program, or an argument.
                         type: string
+                        x-muster-ref: none
                         maxLength: 4096
                 liveness:
                   description: >-
@@ -1542,6 +1635,7 @@ spec:
                       items:
                         description: The program, or an argument.
                         type: string
+                        x-muster-ref: none
                         maxLength: 4096
                     port:
                       description: A TCP port on which something in the instance must be listening.
@@ -1581,6 +1675,8 @@ spec:
                       items:
                         description: The name of an Instance or an InstanceSet.
                         type: string
+                        x-muster-ref:
+                          { kind: [Instance, InstanceSet], rename: follow, deletion: warn, restore: note }
                         maxLength: 63
                         pattern: ^[a-z0-9]([a-z0-9-]*[a-z0-9])?$
                     autostart:
@@ -1693,6 +1789,7 @@ spec:
                       items:
                         description: The name of a module, such as br_netfilter.
                         type: string
+                        x-muster-ref: none
                         pattern: ^[A-Za-z0-9][A-Za-z0-9_-]{0,63}$
                     sysctl:
                       description: >-
@@ -1706,6 +1803,7 @@ spec:
                       additionalProperties:
                         description: The value, on one line.
                         type: string
+                        x-muster-ref: none
                         maxLength: 1024
                         pattern: ^[\t -~]+$
                 raw:
@@ -1718,12 +1816,14 @@ spec:
                         range on the host, and the ID or range in the container, as in "both 1000 1000". Requires a grant in
                         hostAccess of the Cluster. LXD: raw.idmap.
                       type: string
+                      x-muster-ref: none
                       maxLength: 4096
                     lxc:
                       description: >-
                         Lines of "KEY = VALUE" that are appended to the container's LXC configuration. Requires a grant in hostAccess
                         of the Cluster. LXD: raw.lxc.
                       type: string
+                      x-muster-ref: none
                       maxLength: 65536
                 migration:
                   description: Settings for moves between members.
@@ -1738,6 +1838,7 @@ spec:
                         The bandwidth limit of a live move, for disk and memory together while the VM runs, such as "500Mbit" or
                         "2Gbit". Default: no limit.
                       type: string
+                      x-muster-ref: none
                       maxLength: 16
                       pattern: ^[1-9][0-9]*[MG]bit$
                     maxPauseMilliseconds:
@@ -1759,6 +1860,7 @@ spec:
                   additionalProperties:
                     description: The value of the key.
                     type: string
+                    x-muster-ref: none
                     maxLength: 1048576
                 devices:
                   description: >-
@@ -1798,6 +1900,7 @@ spec:
                         additionalProperties:
                           description: The value of the key.
                           type: string
+                          x-muster-ref: none
                           maxLength: 4096
                       disk:
                         description: For type disk. Every instance needs one with path "/", its root disk.
@@ -1824,6 +1927,7 @@ spec:
                             description: >-
                               The mount path in the instance. "/" is the root disk. A block or iso volume has none. LXD: path.
                             type: string
+                            x-muster-ref: none
                             maxLength: 4096
                             pattern: ^/
                           source:
@@ -1833,6 +1937,7 @@ spec:
                               device node, except one that every container has, such as /dev/null. LXD:
                               source.
                             type: string
+                            x-muster-ref: none
                             maxLength: 4096
                             pattern: ^(tmpfs:$|/)
                           volume:
@@ -1840,6 +1945,7 @@ spec:
                               The StorageVolume in the same namespace to attach. Several instances on its member may use it at the
                               same time. LXD: source, with pool.
                             type: string
+                            x-muster-ref: { kind: StorageVolume, deletion: block, restore: rewrite }
                             minLength: 1
                             maxLength: 253
                           size:
@@ -1849,6 +1955,7 @@ spec:
                               or with project quotas, and the image counts towards it; default unlimited. A virtual machine's root
                               disk can have one in any pool, default 10GiB, and can only grow. LXD: size.
                             type: string
+                            x-muster-ref: none
                             maxLength: 32
                             pattern: ^[0-9]+(\.[0-9]+)?([KMGTPE]iB?|[kKMGTPE]B?|B)?$
                           bootPriority:
@@ -1864,15 +1971,18 @@ spec:
                               The read limit of the root disk per second: bytes, in the same format as memory, or "200iops". LXD:
                               limits.read.
                             type: string
+                            x-muster-ref: none
                             pattern: ^[1-9][0-9]{0,8}([KMG]iB?|[kKMG]B?|B|iops)$
                           writeLimit:
                             description: >-
                               The write limit of the root disk, in the same format. LXD: limits.write.
                             type: string
+                            x-muster-ref: none
                             pattern: ^[1-9][0-9]{0,8}([KMG]iB?|[kKMG]B?|B|iops)$
                           mode:
                             description: The mode of a tmpfs, in octal, such as "1777". Default 0755.
                             type: string
+                            x-muster-ref: none
                             pattern: ^[0-7]{3,4}$
                           uid:
                             description: The owner of a tmpfs in the instance. Default 0.
@@ -1915,6 +2025,7 @@ spec:
                             description: >-
                               The StoragePool of the disk. Required for the root disk. LXD: pool.
                             type: string
+                            x-muster-ref: { kind: StoragePool, deletion: block }
                             minLength: 1
                             maxLength: 253
                       proxy:
@@ -1935,12 +2046,14 @@ spec:
                               The listen address: tcp:ADDRESS:PORT, udp:ADDRESS:PORT, unix:PATH or unix:@NAME, with an IPv6
                               address in brackets. PORT may be FIRST-LAST, up to 256 ports. LXD: listen.
                             type: string
+                            x-muster-ref: none
                             maxLength: 100
                             pattern: ^((tcp|udp):([0-9.]+|\[[0-9a-f:]+\]):[1-9][0-9]{0,4}(-[1-9][0-9]{0,4})?|unix:[/@][^\s]+)$
                           connect:
                             description: >-
                               The address to connect to, in the same format. LXD: connect.
                             type: string
+                            x-muster-ref: none
                             maxLength: 100
                             pattern: ^((tcp|udp):([0-9.]+|\[[0-9a-f:]+\]):[1-9][0-9]{0,4}(-[1-9][0-9]{0,4})?|unix:[/@][^\s]+)$
                           nat:
@@ -1959,6 +2072,7 @@ spec:
                             description: >-
                               The mode of the listening socket, in octal. Default 0755. LXD: mode.
                             type: string
+                            x-muster-ref: none
                             pattern: ^0?[0-7]{3}$
                           bind:
                             description: >-
@@ -1975,21 +2089,25 @@ spec:
                           pci:
                             description: 'The PCI address, such as "0000:01:00.0". LXD: pci.'
                             type: string
+                            x-muster-ref: none
                             pattern: ^[0-9a-f]{4}:[0-9a-f]{2}:[0-9a-f]{2}\.[0-7]$
                           vendorId:
                             description: >-
                               The vendor ID: four lower-case hexadecimal digits. LXD: vendorid.
                             type: string
+                            x-muster-ref: none
                             pattern: ^[0-9a-f]{4}$
                           productId:
                             description: >-
                               The product ID: four lower-case hexadecimal digits. LXD: productid.
                             type: string
+                            x-muster-ref: none
                             pattern: ^[0-9a-f]{4}$
                           mode:
                             description: >-
                               The mode of the device nodes, in octal. Default 0660. LXD: mode.
                             type: string
+                            x-muster-ref: none
                             pattern: ^0?[0-7]{3}$
                           uid:
                             description: >-
@@ -2015,15 +2133,18 @@ spec:
                             description: >-
                               The vendor ID: four lower-case hexadecimal digits. LXD: vendorid.
                             type: string
+                            x-muster-ref: none
                             pattern: ^[0-9a-f]{4}$
                           productId:
                             description: >-
                               The product ID: four lower-case hexadecimal digits. LXD: productid.
                             type: string
+                            x-muster-ref: none
                             pattern: ^[0-9a-f]{4}$
                           serial:
                             description: 'The serial number. LXD: serial.'
                             type: string
+                            x-muster-ref: none
                             maxLength: 255
                           required:
                             description: >-
@@ -2033,6 +2154,7 @@ spec:
                             description: >-
                               The mode of the device nodes, in octal. Default 0660. LXD: mode.
                             type: string
+                            x-muster-ref: none
                             pattern: ^0?[0-7]{3}$
                           uid:
                             description: >-
@@ -2058,6 +2180,7 @@ spec:
                           address:
                             description: 'Such as "0000:01:00.0". LXD: address.'
                             type: string
+                            x-muster-ref: none
                             pattern: ^[0-9a-f]{4}:[0-9a-f]{2}:[0-9a-f]{2}\.[0-7]$
                       tpm:
                         description: >-
@@ -2069,12 +2192,14 @@ spec:
                             description: >-
                               The device path in a container. Default /dev/tpm0. LXD: path.
                             type: string
+                            x-muster-ref: none
                             maxLength: 4096
                             pattern: ^/
                           resourceManagerPath:
                             description: >-
                               The resource manager's path in a container. Default /dev/tpmrm0. LXD: pathrm.
                             type: string
+                            x-muster-ref: none
                             maxLength: 4096
                             pattern: ^/
                       unixDevice:
@@ -2090,18 +2215,21 @@ spec:
                               With the source /dev/zfs: a ZFS dataset on the host, in which the container's root may create, mount
                               and snapshot datasets. Requires a grant in hostAccess of the Cluster. LXD: zfs.delegate.
                             type: string
+                            x-muster-ref: none
                             maxLength: 255
                             pattern: ^[A-Za-z][A-Za-z0-9_./-]*$
                           source:
                             description: >-
                               The host device, such as /dev/ttyUSB0. Requires a grant in hostAccess of the Cluster. LXD: source.
                             type: string
+                            x-muster-ref: none
                             maxLength: 4096
                             pattern: ^/dev/.
                           path:
                             description: >-
                               The path in the instance. Default: the same as on the host. LXD: path.
                             type: string
+                            x-muster-ref: none
                             maxLength: 4096
                             pattern: ^/
                           required:
@@ -2113,6 +2241,7 @@ spec:
                             description: >-
                               The mode of the node, in octal. Default 0660. LXD: mode.
                             type: string
+                            x-muster-ref: none
                             pattern: ^0?[0-7]{3}$
                           uid:
                             description: >-
@@ -2137,12 +2266,14 @@ spec:
                             description: >-
                               The Network that it is attached to. LXD: network.
                             type: string
+                            x-muster-ref: { kind: Network, rename: follow, deletion: block, restore: require }
                             minLength: 1
                             maxLength: 15
                           name:
                             description: >-
                               The interface name in the instance, at most 15 characters. Default: the device's name. LXD: name.
                             type: string
+                            x-muster-ref: none
                             minLength: 1
                             maxLength: 15
                             pattern: ^[^/\s:]+$
@@ -2150,6 +2281,7 @@ spec:
                             description: >-
                               The MAC address, in lower case. Default: a stable address derived from the instance. LXD: hwaddr.
                             type: string
+                            x-muster-ref: none
                             pattern: ^[0-9a-f][02468ace](:[0-9a-f]{2}){5}$
                           mtu:
                             description: >-
@@ -2173,6 +2305,8 @@ spec:
                             items:
                               description: The name of a NetworkACL.
                               type: string
+                              x-muster-ref:
+                                { kind: NetworkACL, rename: follow, deletion: warn, restore: require }
                               maxLength: 253
                               pattern: ^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$
                           vlan:
@@ -2208,6 +2342,7 @@ spec:
                               An alternative name for the host side of a container's NIC. It must begin with "veth", so that it
                               cannot be confused with a host interface. LXD: host_name.
                             type: string
+                            x-muster-ref: none
                             pattern: ^veth[a-z0-9-]{1,11}$
                           priority:
                             description: >-
@@ -2248,11 +2383,13 @@ spec:
                               The ingress rate limit in bits per second, such as 100Mbit. Excess traffic is dropped. Default: no
                               limit. LXD: limits.ingress.
                             type: string
+                            x-muster-ref: none
                             pattern: ^[1-9][0-9]{0,5}[kMGT]bit$
                           egressLimit:
                             description: >-
                               The egress rate limit, in the same format. LXD: limits.egress.
                             type: string
+                            x-muster-ref: none
                             pattern: ^[1-9][0-9]{0,5}[kMGT]bit$
                           ipv4Address:
                             description: >-
@@ -2285,6 +2422,7 @@ spec:
                   description: >-
                     The member that the instance is placed on. Set by the controller; it changes only when the instance moves.
                   type: string
+                  x-muster-ref: { kind: Member, rename: follow, deletion: warn }
                 placement:
                   description: >-
                     Why the member was chosen, or why none is suitable, as "muster explain placement" shows. Absent if no choice
@@ -2294,6 +2432,7 @@ spec:
                     member:
                       description: The member that was chosen.
                       type: string
+                      x-muster-ref: { kind: Member, rename: follow }
                     passedOver:
                       description: The other members, in the order in which they were eliminated.
                       type: array
@@ -2306,6 +2445,7 @@ spec:
                           reason:
                             description: The reason.
                             type: string
+                            x-muster-ref: none
                           suitable:
                             description: Whether they were suitable, but another member was preferred.
                             type: boolean
@@ -2316,6 +2456,7 @@ spec:
                             items:
                               description: The name of a Member.
                               type: string
+                              x-muster-ref: { kind: Member }
                           count:
                             description: Their number.
                             type: integer
@@ -2336,9 +2477,11 @@ spec:
                     to:
                       description: The target member.
                       type: string
+                      x-muster-ref: { kind: Member, rename: follow }
                     from:
                       description: The source member.
                       type: string
+                      x-muster-ref: { kind: Member, rename: follow }
                     reason:
                       description: What requested the move. Requested means spec.placement.
                       type: string
@@ -2362,9 +2505,11 @@ spec:
                           name:
                             description: Its name, in the same namespace.
                             type: string
+                            x-muster-ref: { kind: StorageVolume }
                           uid:
                             description: Its metadata.uid.
                             type: string
+                            x-muster-ref: none
                           epoch:
                             description: Its status.epoch.
                             type: integer
@@ -2377,11 +2522,13 @@ spec:
                       items:
                         description: The name of a volume in the same namespace.
                         type: string
+                        x-muster-ref: { kind: StorageVolume }
                     pool:
                       description: >-
                         The StoragePool that the root disk is copied to, if it moves into or out of a shared pool. Set by the
                         controller.
                       type: string
+                      x-muster-ref: { kind: StoragePool }
                     cold:
                       description: Whether the instance is stopped first, instead of being copied while it runs.
                       type: boolean
@@ -2396,6 +2543,7 @@ spec:
                     attempt:
                       description: Internal. Changes each time the move begins, or resumes after a wait.
                       type: string
+                      x-muster-ref: none
                     startedAt:
                       description: When it began.
                       type: string
@@ -2408,11 +2556,13 @@ spec:
                     message:
                       description: The progress of the phase, or what blocks it.
                       type: string
+                      x-muster-ref: none
                 clusterGroup:
                   description: >-
                     Internal. The value of spec.placement.clusterGroup when it was last satisfied. The instance does not move when
                     its member leaves that group.
                   type: string
+                  x-muster-ref: { kind: ClusterGroup }
                 live:
                   description: Internal. The member's report on the last live move between clusters.
                   type: object
@@ -2421,6 +2571,7 @@ spec:
                     run:
                       description: The spec.hold of that move.
                       type: string
+                      x-muster-ref: none
                     state:
                       description: >-
                         For the original: Offered, then Ended, during the pause in which it was sent. For the copy: Receiving,
@@ -2430,9 +2581,11 @@ spec:
                     message:
                       description: The progress, or what went wrong.
                       type: string
+                      x-muster-ref: none
                     bandwidth:
                       description: The migration.bandwidth with which it is offered.
                       type: string
+                      x-muster-ref: none
                     maxPauseMilliseconds:
                       description: The migration.maxPauseMilliseconds with which it is offered.
                       type: integer
@@ -2445,9 +2598,11 @@ spec:
                     to:
                       description: The target member.
                       type: string
+                      x-muster-ref: { kind: Member, rename: follow }
                     from:
                       description: The source member.
                       type: string
+                      x-muster-ref: { kind: Member, rename: follow }
                     reason:
                       description: What requested the move.
                       type: string
@@ -2459,6 +2614,7 @@ spec:
                     message:
                       description: Why it was cancelled or failed.
                       type: string
+                      x-muster-ref: none
                     generation:
                       description: The metadata.generation when the move ended.
                       type: integer
@@ -2476,6 +2632,7 @@ spec:
                 renamedFrom:
                   description: The name of the instance whose disk this one took over.
                   type: string
+                  x-muster-ref: { kind: Instance }
                 heldAddresses:
                   description: >-
                     Internal. The MAC and IP addresses that its NICs reserve and that no other instance may take, each as
@@ -2484,6 +2641,7 @@ spec:
                   items:
                     description: A network and an address, such as lan/10.0.0.5.
                     type: string
+                    x-muster-ref: none
                 assignedAddresses:
                   description: >-
                     Internal. The IP addresses that its member has assigned to its NICs, also by DHCP or SLAAC. No other instance
@@ -2498,6 +2656,7 @@ spec:
                       address:
                         description: A network and an address, such as lan/10.0.0.5.
                         type: string
+                        x-muster-ref: none
                       since:
                         description: When it was first reported.
                         type: string
@@ -2515,9 +2674,11 @@ spec:
                       name:
                         description: The name of the Profile.
                         type: string
+                        x-muster-ref: { kind: Profile }
                       uid:
                         description: The UID of the Profile that had this name then, to which no limit applies.
                         type: string
+                        x-muster-ref: none
                       readable:
                         description: What the user who named the profile could get, at most 100 entries.
                         type: array
@@ -2525,10 +2686,12 @@ spec:
                         items:
                           description: Secret/NAME or ConfigMap/NAME. The name * stands for all.
                           type: string
+                          x-muster-ref: none
                 requestedBy:
                   description: >-
                     The user who created it with spec.renamedFrom. The audit log has the deletion of the former instance under that user.
                   type: string
+                  x-muster-ref: none
                 renamedTo:
                   description: >-
                     Internal. The instance that is taking over this one's disk. This one no longer runs, and is deleted next.
@@ -2538,12 +2701,15 @@ spec:
                     name:
                       description: Its name.
                       type: string
+                      x-muster-ref: { kind: Instance }
                     uid:
                       description: Its uid.
                       type: string
+                      x-muster-ref: none
                 rebuilt:
                   description: The value of spec.rebuild, or else the diskID of an Operation, at the last rebuild.
                   type: string
+                  x-muster-ref: none
                 state:
                   description: >-
                     The instance's state. Pending: waiting for its image, pool, network or a member. Preparing: its disk is being
@@ -2577,6 +2743,7 @@ spec:
                     revocation:
                       description: While this is set, the lease cannot be renewed. Each revocation has a unique value.
                       type: string
+                      x-muster-ref: none
                 setBackEpoch:
                   description: >-
                     Internal. The last epoch that began from a standby copy. A member's disk from an earlier epoch may have newer
@@ -2591,6 +2758,7 @@ spec:
                     from:
                       description: The name of the failed member at that time.
                       type: string
+                      x-muster-ref: { kind: Member }
                     epoch:
                       description: The epoch that began with the healing.
                       type: integer
@@ -2621,9 +2789,11 @@ spec:
                     member:
                       description: The member that keeps it.
                       type: string
+                      x-muster-ref: { kind: Member, rename: follow }
                     pool:
                       description: The StoragePool of the root disk on that member.
                       type: string
+                      x-muster-ref: { kind: StoragePool }
                     former:
                       description: Internal. The location of the last complete copy, until the new member has its first.
                       type: object
@@ -2632,12 +2802,15 @@ spec:
                         member:
                           description: The member that kept it before.
                           type: string
+                          x-muster-ref: { kind: Member, rename: follow }
                         pool:
                           description: The StoragePool of the root disk on that member.
                           type: string
+                          x-muster-ref: { kind: StoragePool }
                     message:
                       description: Why that member could not fetch the next copy.
                       type: string
+                      x-muster-ref: none
                     copy:
                       description: The last complete copy.
                       type: object
@@ -2654,6 +2827,7 @@ spec:
                         shutdown:
                           description: The request of the cluster's shutdown for which this copy was made, until the instance runs again.
                           type: string
+                          x-muster-ref: none
                         capture:
                           description: How its disks were captured.
                           type: object
@@ -2671,12 +2845,14 @@ spec:
                               items:
                                 description: The name of a StorageVolume.
                                 type: string
+                                x-muster-ref: { kind: StorageVolume }
                                 maxLength: 253
                         lineage:
                           description: >-
                             Internal. Identifies the last restore and rebuild of the root disk before the copy. Absent if there
                             was none.
                           type: string
+                          x-muster-ref: none
                         volumes:
                           description: The StorageVolumes in the copy, in addition to the root disk.
                           type: array
@@ -2689,16 +2865,20 @@ spec:
                               name:
                                 description: Its name, in the same namespace.
                                 type: string
+                                x-muster-ref: { kind: StorageVolume }
                               uid:
                                 description: Its metadata.uid.
                                 type: string
+                                x-muster-ref: none
                               pool:
                                 description: Its spec.pool.
                                 type: string
+                                x-muster-ref: { kind: StoragePool }
                               lineage:
                                 description: >-
                                   Internal. Identifies the volume's last restore before the copy. Absent if there was none.
                                 type: string
+                                x-muster-ref: none
                     next:
                       description: Internal. The copy in progress.
                       type: object
@@ -2715,11 +2895,13 @@ spec:
                         shutdown:
                           description: The request of the cluster's shutdown for which this copy was made, until the instance runs again.
                           type: string
+                          x-muster-ref: none
                         lineage:
                           description: >-
                             Internal. Identifies the last restore and rebuild of the root disk before the copy. Absent if there
                             was none.
                           type: string
+                          x-muster-ref: none
                         volumes:
                           description: The StorageVolumes in the copy, in addition to the root disk.
                           type: array
@@ -2732,16 +2914,20 @@ spec:
                               name:
                                 description: Its name, in the same namespace.
                                 type: string
+                                x-muster-ref: { kind: StorageVolume }
                               uid:
                                 description: Its metadata.uid.
                                 type: string
+                                x-muster-ref: none
                               pool:
                                 description: Its spec.pool.
                                 type: string
+                                x-muster-ref: { kind: StoragePool }
                               lineage:
                                 description: >-
                                   Internal. Identifies the volume's last restore before the copy. Absent if there was none.
                                 type: string
+                                x-muster-ref: none
                 pid:
                   description: The process ID of the instance's init on the host. Absent while it is not running.
                   type: integer
@@ -2776,6 +2962,7 @@ spec:
                     message:
                       description: How the probe failed.
                       type: string
+                      x-muster-ref: none
                       maxLength: 1024
                     restarts:
                       description: The number of restarts that the probe has caused.
@@ -2793,6 +2980,7 @@ spec:
                     id:
                       description: Identifies the boot.
                       type: string
+                      x-muster-ref: none
                     epoch:
                       description: The epoch in which it was seen. In another epoch, the instance has another host.
                       type: integer
@@ -2810,6 +2998,7 @@ spec:
                     bootID:
                       description: Identifies that boot. The annotation muster.dev/ignore-autostart with this value ends the override.
                       type: string
+                      x-muster-ref: none
                 exit:
                   description: The exit after which boot.restartPolicy left the instance stopped. Absent once it runs again.
                   type: object
@@ -2818,6 +3007,7 @@ spec:
                     id:
                       description: Identifies the exit. The annotation muster.dev/ignore-exit with this value starts the instance again.
                       type: string
+                      x-muster-ref: none
                     code:
                       description: The exit code of a container, or 128 plus the signal that killed it. Absent if it is not known.
                       type: integer
@@ -2847,9 +3037,11 @@ spec:
                       interface:
                         description: The interface name in the instance.
                         type: string
+                        x-muster-ref: none
                       guestInterface:
                         description: The name that a VM's guest gives the interface, such as enp5s0, if that differs.
                         type: string
+                        x-muster-ref: none
                       family:
                         description: inet for IPv4, inet6 for IPv6.
                         type: string
@@ -2857,9 +3049,11 @@ spec:
                       address:
                         description: The address, without a prefix length.
                         type: string
+                        x-muster-ref: none
                       network:
                         description: The Network that the interface is attached to.
                         type: string
+                        x-muster-ref: { kind: Network }
                 evacuation:
                   description: >-
                     Present from the evacuation or eviction of the instance until it is back in service on its original member.
@@ -2871,6 +3065,7 @@ spec:
                         The member that the instance returns to, even if it was evacuated again since. LXD:
                         volatile.evacuate.origin.
                       type: string
+                      x-muster-ref: { kind: Member, rename: follow }
                     evictedFrom:
                       description: >-
                         The members that kubectl drain has evicted the instance from. It avoids each of them while that member is
@@ -2880,6 +3075,7 @@ spec:
                       items:
                         description: The name of a Member.
                         type: string
+                        x-muster-ref: { kind: Member, rename: follow }
                     epoch:
                       description: >-
                         The status.epoch that hold and attempts refer to. They no longer apply once the instance is on another
@@ -2895,6 +3091,7 @@ spec:
                     message:
                       description: Why it is held.
                       type: string
+                      x-muster-ref: none
                     attempts:
                       description: The number of moves that were started. After three failures, the instance stays where it is.
                       type: integer
@@ -2909,12 +3106,15 @@ spec:
                     member:
                       description: That member.
                       type: string
+                      x-muster-ref: { kind: Member, rename: follow }
                     pool:
                       description: The StoragePool.
                       type: string
+                      x-muster-ref: { kind: StoragePool }
                 sharedPool:
                   description: The StoragePool of the root disk, if it is a shared pool.
                   type: string
+                  x-muster-ref: { kind: StoragePool }
                 rawDisk:
                   description: >-
                     True if the VM's root disk is a raw volume of its pool, and not a file. In a shared pool, only such a VM
@@ -2927,6 +3127,7 @@ spec:
                     by:
                       description: The user who deleted it.
                       type: string
+                      x-muster-ref: none
                     purge:
                       description: True if its disk skips the trash.
                       type: boolean
@@ -2940,15 +3141,21 @@ spec:
                     backup:
                       description: The name of the backup, for display.
                       type: string
+                      x-muster-ref: none
                     digest:
                       description: >-
                         The digest of the disk in the backup, which is transferred to the member like the content of an Image.
                       type: string
+                      x-muster-ref: none
                       pattern: ^sha256:[0-9a-f]{64}$
+                awaitsDefinition:
+                  description: Internal. It is Preparing, but its member is not working on its disk.
+                  type: boolean
                 imageDigest:
                   description: >-
                     The digest of the image that the instance was actually created from; "none" for a VM that started empty.
                   type: string
+                  x-muster-ref: none
                 swap:
                   description: >-
                     Internal. A restore is exchanging the disk with that of a TrashItem.
@@ -2959,22 +3166,26 @@ spec:
                       description: >-
                         The spec.group of the item that the former disk becomes.
                       type: string
+                      x-muster-ref: none
                       maxLength: 64
                     disk:
                       description: >-
                         The name of the item's disk in its pool.
                       type: string
+                      x-muster-ref: none
                       maxLength: 400
                       pattern: ^[a-z0-9][a-z0-9._-]*$
                     pool:
                       description: >-
                         That pool.
                       type: string
+                      x-muster-ref: { kind: StoragePool }
                       maxLength: 253
                     member:
                       description: >-
                         The Member that has it. Absent in a shared pool.
                       type: string
+                      x-muster-ref: { kind: Member, rename: follow }
                       maxLength: 253
                     sizeBytes:
                       description: >-
@@ -2985,16 +3196,19 @@ spec:
                       description: >-
                         The Member that has the former disk, if that is another one.
                       type: string
+                      x-muster-ref: { kind: Member, rename: follow }
                       maxLength: 253
                     by:
                       description: >-
                         The user who requested it.
                       type: string
+                      x-muster-ref: none
                       maxLength: 1024
                     formerImageDigest:
                       description: >-
                         The status.imageDigest of the former disk.
                       type: string
+                      x-muster-ref: none
                       maxLength: 128
                     formerSince:
                       description: >-
@@ -3016,6 +3230,7 @@ spec:
                     Identifies the current content of the root disk. It changes with each restore or rebuild. An Operation that
                     erases the disk must name it.
                   type: string
+                  x-muster-ref: none
                 claim:
                   description: >-
                     The disruption that is under way. An instance has one at a time: others wait for it, or are refused with its
@@ -3045,10 +3260,12 @@ spec:
                     holder:
                       description: Who holds the claim, for display.
                       type: string
+                      x-muster-ref: none
                       maxLength: 600
                     uid:
                       description: Internal. The uid of the BackupRestore that holds the claim.
                       type: string
+                      x-muster-ref: none
                     keepsStopped:
                       description: Whether the instance is kept stopped, regardless of spec.running.
                       type: boolean
@@ -3070,9 +3287,11 @@ spec:
                     name:
                       description: Its name.
                       type: string
+                      x-muster-ref: { kind: Operation }
                     uid:
                       description: Its uid.
                       type: string
+                      x-muster-ref: none
                     action:
                       description: Its action.
                       type: string
@@ -3080,18 +3299,23 @@ spec:
                     diskID:
                       description: The disk to replace.
                       type: string
+                      x-muster-ref: none
                     snapshot:
                       description: The snapshot to restore.
                       type: string
+                      x-muster-ref: { kind: Snapshot }
                     image:
                       description: The image to rebuild from.
                       type: string
+                      x-muster-ref: { kind: Image }
                     formerImage:
                       description: The value that spec.image gets back if the rebuild does not happen.
                       type: string
+                      x-muster-ref: { kind: Image }
                     run:
                       description: The run to end, as PID@STARTED.
                       type: string
+                      x-muster-ref: none
                     force:
                       description: Whether to kill that run.
                       type: boolean
@@ -3108,6 +3332,7 @@ spec:
                   items:
                     description: One hash.
                     type: string
+                    x-muster-ref: none
                 restored:
                   description: >-
                     The value of spec.restore at the last restore, or when the root disk was created. While the two differ, a
@@ -3118,9 +3343,11 @@ spec:
                     snapshot:
                       description: The name of the Snapshot.
                       type: string
+                      x-muster-ref: { kind: Snapshot }
                     request:
                       description: The value of spec.restore.request at that time.
                       type: string
+                      x-muster-ref: none
                 conditions:
                   description: >-
                     The controller sets Resolved (everything that the instance refers to exists) and Placed (it has a member). The

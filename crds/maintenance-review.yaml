@@ -70,10 +70,12 @@ spec:
                 member:
                   description: The name of the Member.
                   type: string
+                  x-muster-ref: { kind: Member }
                   maxLength: 253
                 failureDomain:
                   description: For Fail, in place of member. All members of this failure domain fail at once.
                   type: string
+                  x-muster-ref: none
                   maxLength: 253
                 mode:
                   description: >-
@@ -104,6 +106,7 @@ spec:
                       name:
                         description: The instance, as NAMESPACE/NAME.
                         type: string
+                        x-muster-ref: { kind: Instance, form: key }
                       action:
                         description: >-
                           Move to another member; Stop, Save, Kill or Start in place; or Stay unchanged. After a failure: Heal on
@@ -113,12 +116,15 @@ spec:
                       to:
                         description: The member that it moves to, or is healed on.
                         type: string
+                        x-muster-ref: { kind: Member }
                       message:
                         description: The reason, the progress, or what it is waiting for.
                         type: string
+                        x-muster-ref: none
                       reason:
                         description: Why it is Down, in CamelCase.
                         type: string
+                        x-muster-ref: none
                       disk:
                         description: What it is healed from, as in status.healed.disk of an Instance.
                         type: string
@@ -148,6 +154,7 @@ spec:
                       items:
                         description: The name of a Member.
                         type: string
+                        x-muster-ref: { kind: Member }
                     keepRunning:
                       description: The number of running instances that are not affected.
                       type: integer
@@ -161,6 +168,7 @@ spec:
                       items:
                         description: The forward, as NAMESPACE/NAME.
                         type: string
+                        x-muster-ref: { kind: NetworkForward, form: key }
                     unmet:
                       description: The instances and sets whose spec.mustSurvive covers this failure and is not met; the first 1000.
                       type: array
@@ -168,6 +176,7 @@ spec:
                       items:
                         description: The workload, as KIND NAMESPACE/NAME.
                         type: string
+                        x-muster-ref: none
                 obstacles:
                   description: >-
                     What blocks a removal, and is lost if the removal is forced. For an evacuation, the instances that it leaves
@@ -177,11 +186,13 @@ spec:
                   items:
                     description: One sentence.
                     type: string
+                    x-muster-ref: none
                 quorumProblem:
                   description: >-
                     Why the evacuation would be refused without ignoreQuorum, the failure would lose quorum, or the removal would
                     wait.
                   type: string
+                  x-muster-ref: none
                 conditions:
                   description: Ready is True once the result is written.
                   type: array

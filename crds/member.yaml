@@ -96,6 +96,7 @@ spec:
                     is 8443. The host is a DNS name, an IPv4 address, or an IPv6 address in brackets, but never a wildcard. LXD:
                     cluster.https_address.
                   type: string
+                  x-muster-ref: none
                   minLength: 3
                   maxLength: 300
                   pattern: ^(\[[0-9A-Fa-f:.%]+\]|[A-Za-z0-9]([A-Za-z0-9.-]*[A-Za-z0-9])?):[0-9]{1,5}$
@@ -111,18 +112,21 @@ spec:
                   items:
                     description: One address, host:port.
                     type: string
+                    x-muster-ref: none
                     minLength: 3
                     maxLength: 300
                     pattern: ^(\[[0-9A-Fa-f:.%]+\]|[A-Za-z0-9]([A-Za-z0-9.-]*[A-Za-z0-9])?):[0-9]{1,5}$
                 description:
                   description: A free-form description.
                   type: string
+                  x-muster-ref: none
                   maxLength: 1024
                 failureDomain:
                   description: >-
                     The member's failure domain, such as a rack, a room or a power feed. Database roles are spread over failure
                     domains; instances are not (see PlacementGroup). Default "default". LXD: failure_domain.
                   type: string
+                  x-muster-ref: none
                   minLength: 1
                   maxLength: 255
                 roles:
@@ -148,6 +152,7 @@ spec:
                   items:
                     description: The name of a ClusterGroup.
                     type: string
+                    x-muster-ref: { kind: ClusterGroup, rename: follow, deletion: warn }
                     minLength: 1
                     maxLength: 253
                 scheduling:
@@ -196,6 +201,7 @@ spec:
                       description: >-
                         The host's IP address for OVN tunnels. Default: the host of spec.address.
                       type: string
+                      x-muster-ref: none
                       minLength: 2
                       maxLength: 45
                       pattern: ^[0-9A-Fa-f:.]+$
@@ -204,6 +210,7 @@ spec:
                     Internal. Set by the controller during "muster cluster upgrade", to any string. For each new value, the
                     evacuated host updates its packages and reboots if needed. Requires status.canUpdate.
                   type: string
+                  x-muster-ref: none
                   minLength: 1
                   maxLength: 64
                 watchdog:
@@ -212,6 +219,7 @@ spec:
                     healable instances, and resets the host if they cannot be stopped when their run leases expire. The
                     WatchdogArmed condition reports its state. Default: none.
                   type: string
+                  x-muster-ref: none
                   pattern: ^/dev/watchdog[0-9]{0,3}$
                 config:
                   description: Free-form keys for your own use; each starts with "user.".
@@ -221,6 +229,7 @@ spec:
                   additionalProperties:
                     description: The value of the key.
                     type: string
+                    x-muster-ref: none
                     maxLength: 65536
             status:
               description: What the member and the controllers report.
@@ -238,6 +247,7 @@ spec:
                   description: >-
                     The member's Raft ID: a number of up to 63 bits, as a string. It is never reused.
                   type: string
+                  x-muster-ref: none
                 state:
                   description: >-
                     Online: its heartbeat is current. Offline: no heartbeat for longer than the offline threshold; its instances
@@ -267,6 +277,7 @@ spec:
                           name:
                             description: The instance, as NAMESPACE/NAME.
                             type: string
+                            x-muster-ref: { kind: Instance, form: key }
                           action:
                             description: Move to another member; Stop, Save, Kill or Start in place; or Stay unchanged.
                             type: string
@@ -274,17 +285,21 @@ spec:
                           to:
                             description: The member that it moves to.
                             type: string
+                            x-muster-ref: { kind: Member }
                           message:
                             description: The reason, the progress, or what it is waiting for.
                             type: string
+                            x-muster-ref: none
                 address:
                   description: >-
                     The member's actual address while it cannot move to spec.address; otherwise absent. The Listening condition
                     reports the cause.
                   type: string
+                  x-muster-ref: none
                 message:
                   description: Why it is in this state, in one sentence.
                   type: string
+                  x-muster-ref: none
                 since:
                   description: When it entered this state.
                   type: string
@@ -297,6 +312,7 @@ spec:
                   items:
                     description: One role.
                     type: string
+                    x-muster-ref: none
                 databaseRole:
                   description: >-
                     Its Raft role. voter: replicates the database and votes. stand-by: only replicates it. spare: does neither.
@@ -305,9 +321,11 @@ spec:
                 architecture:
                   description: The host's architecture as the kernel names it, such as x86_64 or aarch64.
                   type: string
+                  x-muster-ref: none
                 version:
                   description: The running version of musterd.
                   type: string
+                  x-muster-ref: none
                 featureLevels:
                   description: >-
                     The feature levels that its release supports, which increase with releases. The cluster's level is at most that of
@@ -334,9 +352,11 @@ spec:
                 kernel:
                   description: The release of its kernel.
                   type: string
+                  x-muster-ref: none
                 hostname:
                   description: Its host name, by which an NFS server tells its clients apart.
                   type: string
+                  x-muster-ref: none
                 addresses:
                   description: The host's IP addresses, except those of loopback, managed networks and interfaces that are down.
                   type: array
@@ -344,6 +364,7 @@ spec:
                   items:
                     description: An IPv4 or IPv6 address.
                     type: string
+                    x-muster-ref: none
                 capacity:
                   description: The host's total resources.
                   type: object
@@ -372,15 +393,19 @@ spec:
                       vendorId:
                         description: The vendor ID.
                         type: string
+                        x-muster-ref: none
                       productId:
                         description: The product ID.
                         type: string
+                        x-muster-ref: none
                       pci:
                         description: The PCI address of a GPU.
                         type: string
+                        x-muster-ref: none
                       serial:
                         description: The serial number of a USB device.
                         type: string
+                        x-muster-ref: none
                 ovn:
                   description: The member's OVN state; absent while there is no network of type ovn.
                   type: object
@@ -388,9 +413,11 @@ spec:
                     message:
                       description: Why OVN does not work on this member.
                       type: string
+                      x-muster-ref: none
                     chassis:
                       description: Its chassis name in OVN.
                       type: string
+                      x-muster-ref: none
                     datapath:
                       description: The Open vSwitch datapath. Userspace is much slower, but needs no kernel module.
                       type: string
@@ -398,6 +425,7 @@ spec:
                     tunnelAddress:
                       description: Its tunnel endpoint.
                       type: string
+                      x-muster-ref: none
                     uplinks:
                       description: The uplinks that work on this member.
                       type: array
@@ -405,16 +433,20 @@ spec:
                       items:
                         description: The name of a Network.
                         type: string
+                        x-muster-ref: { kind: Network }
                     publicKey:
                       description: The public key with which it connects to the OVN databases, in PEM.
                       type: string
+                      x-muster-ref: none
                     certificate:
                       description: The certificate that OVN's CA issued for that key, in PEM. Written by the controllers.
                       type: string
+                      x-muster-ref: none
                     databaseAddress:
                       description: >-
                         The address on which it could serve the OVN databases; absent if their programs are not installed.
                       type: string
+                      x-muster-ref: none
                     database:
                       description: Present while its servers belong to the OVN databases and know a leader.
                       type: object
@@ -431,6 +463,7 @@ spec:
                           items:
                             description: An IP address.
                             type: string
+                            x-muster-ref: none
                 ceph:
                   description: The member's Ceph state; absent while there is no CephCluster.
                   type: object
@@ -438,16 +471,20 @@ spec:
                     message:
                       description: Why OVN does not work on this member.
                       type: string
+                      x-muster-ref: none
                     version:
                       description: The installed Ceph version.
                       type: string
+                      x-muster-ref: none
                     address:
                       description: The address on which it could run a monitor.
                       type: string
+                      x-muster-ref: none
                       pattern: ^[0-9a-f:.]{2,45}$
                     monitor:
                       description: The monitor whose data it has.
                       type: string
+                      x-muster-ref: none
                     daemons:
                       description: The Ceph daemons that it runs.
                       type: array
@@ -460,6 +497,7 @@ spec:
                           name:
                             description: The daemon's name in Ceph, such as osd.2.
                             type: string
+                            x-muster-ref: none
                           state:
                             description: >-
                               The daemon's state. Outdated: it runs with old packages or options, and is waiting for its turn to
@@ -469,6 +507,7 @@ spec:
                           message:
                             description: Why it failed.
                             type: string
+                            x-muster-ref: none
                     disks:
                       description: Its CephDisks that have no daemon.
                       type: array
@@ -481,6 +520,7 @@ spec:
                           uid:
                             description: The uid of the CephDisk.
                             type: string
+                            x-muster-ref: none
                           state:
                             description: >-
                               The disk's state. Released: the CephDisk is deleted, and the member has no more data of it.
@@ -489,6 +529,7 @@ spec:
                           message:
                             description: Why it cannot be used.
                             type: string
+                            x-muster-ref: none
                 instanceCount:
                   description: The number of instances placed on it, running or not.
                   type: integer
@@ -508,6 +549,7 @@ spec:
                 restartedDuring:
                   description: Internal. The request of the last shutdown of the cluster during which its musterd started.
                   type: string
+                  x-muster-ref: none
                 shutdown:
                   description: Internal. The member's part in the Cluster's spec.shutdown.
                   type: object
@@ -516,6 +558,7 @@ spec:
                     request:
                       description: The spec.shutdown.request that this status refers to.
                       type: string
+                      x-muster-ref: none
                     state:
                       description: The last step that it has completed.
                       type: string
@@ -526,6 +569,7 @@ spec:
                       items:
                         description: The name of a ClusterLink.
                         type: string
+                        x-muster-ref: { kind: ClusterLink }
                     failed:
                       description: Whether the step failed. The member's log has the cause.
                       type: boolean
@@ -543,6 +587,7 @@ spec:
                     message:
                       description: What healing is doing or waiting for.
                       type: string
+                      x-muster-ref: none
                     boundSeconds:
                       description: >-
                         The maximum time from the member's failure until its healable instances start elsewhere, unless the
@@ -552,20 +597,31 @@ spec:
                     switchedOffBy:
                       description: The FenceDevice that powered its host off during this outage.
                       type: string
+                      x-muster-ref: none
                     reconciled:
                       description: Set by a quarantined member once it has removed the instances that were healed.
                       type: boolean
+                rotationID:
+                  description: The SHA-256 of the new CA in the rotation that the condition AuthorityTrusted is about.
+                  type: string
+                  x-muster-ref: none
+                customCertificateSha256:
+                  description: The fingerprint of the custom certificate that it serves to clients.
+                  type: string
+                  x-muster-ref: none
                 publicKeySha256:
                   description: >-
                     The fingerprint by which other members identify it: the SHA-256 in hex of its public key (DER,
                     SubjectPublicKeyInfo).
                   type: string
+                  x-muster-ref: none
                 hasWireGuard:
                   description: True if the host has wireguard-tools, and either the kernel module or wireguard-go; otherwise absent.
                   type: boolean
                 wireGuardKey:
                   description: Its public key for the Cluster's spec.tunnelEncryption. The private key never leaves the host.
                   type: string
+                  x-muster-ref: none
                   pattern: ^[A-Za-z0-9+/]{43}=$
                 canUpdate:
                   description: True if Muster was installed from its package and the host runs systemd; otherwise absent.
@@ -578,6 +634,7 @@ spec:
                     request:
                       description: The spec.update that this status refers to.
                       type: string
+                      x-muster-ref: none
                     state:
                       description: Whether the packages are being updated, the host is rebooting, or how the update ended.
                       type: string
@@ -585,6 +642,7 @@ spec:
                     message:
                       description: What went wrong, or what the update is waiting for.
                       type: string
+                      x-muster-ref: none
                 strayVolumes:
                   description: >-
                     Orphaned volumes: volumes in this host's local pools that the cluster does not expect there. They are kept
@@ -601,12 +659,15 @@ spec:
                       id:
                         description: Its name in its pool.
                         type: string
+                        x-muster-ref: none
                       namespace:
                         description: The namespace that it was in.
                         type: string
+                        x-muster-ref: { kind: Namespace }
                       name:
                         description: The name that it had in that namespace.
                         type: string
+                        x-muster-ref: none
                       state:
                         description: VolumeInUse while a running instance uses it.
                         type: string
@@ -638,12 +699,15 @@ spec:
                       id:
                         description: Identifies it on this host, even if another instance has the same name.
                         type: string
+                        x-muster-ref: none
                       namespace:
                         description: The namespace that it was in.
                         type: string
+                        x-muster-ref: { kind: Namespace }
                       name:
                         description: The name that it had in that namespace.
                         type: string
+                        x-muster-ref: none
                       state:
                         description: Its state. Disk means that only its disk is left.
                         type: string
@@ -663,6 +727,7 @@ spec:
                           The last known Instance, as JSON. Absent if this host never recorded it, or if other strays use up the
                           space in this status.
                         type: string
+                        x-muster-ref: none
                 conditions:
                   description: >-
                     Online is True while the leader receives the member's heartbeats. ClockTrusted: the host's clock has not jumped,

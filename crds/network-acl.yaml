@@ -59,6 +59,7 @@ spec:
                 description:
                   description: A free-form description.
                   type: string
+                  x-muster-ref: none
                   maxLength: 1024
                 instanceSelector:
                   description: >-
@@ -73,6 +74,7 @@ spec:
                       additionalProperties:
                         description: The value of the label.
                         type: string
+                        x-muster-ref: none
                         maxLength: 63
                     matchExpressions:
                       description: Further requirements, all of which must match.
@@ -87,6 +89,7 @@ spec:
                           key:
                             description: The label.
                             type: string
+                            x-muster-ref: none
                             maxLength: 317
                           operator:
                             description: How the label relates to the values.
@@ -100,6 +103,7 @@ spec:
                             items:
                               description: One value.
                               type: string
+                              x-muster-ref: none
                               maxLength: 63
                 priority:
                   description: >-
@@ -140,6 +144,7 @@ spec:
                           description:
                             description: A free-form description.
                             type: string
+                            x-muster-ref: none
                             maxLength: 1024
                           from:
                             description: >-
@@ -170,6 +175,7 @@ spec:
                                       additionalProperties:
                                         description: The value of the label.
                                         type: string
+                                        x-muster-ref: none
                                         maxLength: 63
                                     matchExpressions:
                                       description: Further requirements, all of which must match.
@@ -184,6 +190,7 @@ spec:
                                           key:
                                             description: The label.
                                             type: string
+                                            x-muster-ref: none
                                             maxLength: 317
                                           operator:
                                             description: How the label relates to the values.
@@ -197,6 +204,7 @@ spec:
                                             items:
                                               description: One value.
                                               type: string
+                                              x-muster-ref: none
                                               maxLength: 63
                                 namespaceSelector:
                                   description: >-
@@ -210,6 +218,7 @@ spec:
                                       additionalProperties:
                                         description: The value of the label.
                                         type: string
+                                        x-muster-ref: none
                                         maxLength: 63
                                     matchExpressions:
                                       description: Further requirements, all of which must match.
@@ -224,6 +233,7 @@ spec:
                                           key:
                                             description: The label.
                                             type: string
+                                            x-muster-ref: none
                                             maxLength: 317
                                           operator:
                                             description: How the label relates to the values.
@@ -237,6 +247,7 @@ spec:
                                             items:
                                               description: One value.
                                               type: string
+                                              x-muster-ref: none
                                               maxLength: 63
                                 ipBlock:
                                   description: A range of addresses, whether or not they belong to instances.
@@ -263,11 +274,13 @@ spec:
                                 addressSet:
                                   description: A NetworkAddressSet in the namespace of this ACL.
                                   type: string
+                                  x-muster-ref: { kind: NetworkAddressSet, deletion: warn }
                                   maxLength: 253
                                   pattern: ^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$
                                 ipRange:
                                   description: The addresses from one to another, as "FIRST-LAST".
                                   type: string
+                                  x-muster-ref: none
                                   maxLength: 91
                                   pattern: ^[0-9A-Fa-f:.]+-[0-9A-Fa-f:.]+$
                                 external:
@@ -341,6 +354,7 @@ spec:
                             items:
                               description: An address, a subnet, or a range as "FIRST-LAST".
                               type: string
+                              x-muster-ref: none
                               maxLength: 91
                               pattern: ^[0-9A-Fa-f:.]+(/[0-9]+|-[0-9A-Fa-f:.]+)?$
                           sourcePorts:
@@ -415,6 +429,7 @@ spec:
                           description:
                             description: A free-form description.
                             type: string
+                            x-muster-ref: none
                             maxLength: 1024
                           to:
                             description: >-
@@ -445,6 +460,7 @@ spec:
                                       additionalProperties:
                                         description: The value of the label.
                                         type: string
+                                        x-muster-ref: none
                                         maxLength: 63
                                     matchExpressions:
                                       description: Further requirements, all of which must match.
@@ -459,6 +475,7 @@ spec:
                                           key:
                                             description: The label.
                                             type: string
+                                            x-muster-ref: none
                                             maxLength: 317
                                           operator:
                                             description: How the label relates to the values.
@@ -472,6 +489,7 @@ spec:
                                             items:
                                               description: One value.
                                               type: string
+                                              x-muster-ref: none
                                               maxLength: 63
                                 namespaceSelector:
                                   description: >-
@@ -485,6 +503,7 @@ spec:
                                       additionalProperties:
                                         description: The value of the label.
                                         type: string
+                                        x-muster-ref: none
                                         maxLength: 63
                                     matchExpressions:
                                       description: Further requirements, all of which must match.
@@ -499,6 +518,7 @@ spec:
                                           key:
                                             description: The label.
                                             type: string
+                                            x-muster-ref: none
                                             maxLength: 317
                                           operator:
                                             description: How the label relates to the values.
@@ -512,6 +532,7 @@ spec:
                                             items:
                                               description: One value.
                                               type: string
+                                              x-muster-ref: none
                                               maxLength: 63
                                 ipBlock:
                                   description: A range of addresses, whether or not they belong to instances.
@@ -538,11 +559,13 @@ spec:
                                 addressSet:
                                   description: A NetworkAddressSet in the namespace of this ACL.
                                   type: string
+                                  x-muster-ref: { kind: NetworkAddressSet, deletion: warn }
                                   maxLength: 253
                                   pattern: ^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$
                                 ipRange:
                                   description: The addresses from one to another, as "FIRST-LAST".
                                   type: string
+                                  x-muster-ref: none
                                   maxLength: 91
                                   pattern: ^[0-9A-Fa-f:.]+-[0-9A-Fa-f:.]+$
                                 external:
@@ -616,6 +639,7 @@ spec:
                             items:
                               description: An address, a subnet, or a range as "FIRST-LAST".
                               type: string
+                              x-muster-ref: none
                               maxLength: 91
                               pattern: ^[0-9A-Fa-f:.]+(/[0-9]+|-[0-9A-Fa-f:.]+)?$
                           sourcePorts:
@@ -667,6 +691,7 @@ spec:
                   additionalProperties:
                     description: The value of the key.
                     type: string
+                    x-muster-ref: none
                     maxLength: 65536
             status:
               description: What the controllers report.

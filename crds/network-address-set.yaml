@@ -52,6 +52,7 @@ spec:
                 description:
                   description: A free-form description.
                   type: string
+                  x-muster-ref: none
                   maxLength: 1024
                 addresses:
                   description: IPv4 and IPv6 may be mixed. An empty set matches nothing.
@@ -61,6 +62,7 @@ spec:
                   items:
                     description: An address or a subnet.
                     type: string
+                    x-muster-ref: none
                     maxLength: 49
                     pattern: ^[0-9A-Fa-f:.]+(/[0-9]{1,3})?$
             status:

@@ -65,10 +65,12 @@ spec:
                 description:
                   description: A free-form description.
                   type: string
+                  x-muster-ref: none
                   maxLength: 1024
                 network:
                   description: The Network that the targets are on. Cannot be changed.
                   type: string
+                  x-muster-ref: { kind: Network, deletion: warn }
                   minLength: 1
                   maxLength: 15
                   x-kubernetes-validations:
@@ -149,6 +151,7 @@ spec:
                       instance:
                         description: One instance, by its name.
                         type: string
+                        x-muster-ref: { kind: Instance, rename: follow, deletion: warn }
                         maxLength: 253
                         pattern: ^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$
                       instanceSelector:
@@ -162,6 +165,7 @@ spec:
                             additionalProperties:
                               description: The value of the label.
                               type: string
+                              x-muster-ref: none
                               maxLength: 63
                           matchExpressions:
                             description: Further requirements, all of which must match.
@@ -176,6 +180,7 @@ spec:
                                 key:
                                   description: The label.
                                   type: string
+                                  x-muster-ref: none
                                   maxLength: 317
                                 operator:
                                   description: How the label relates to the values.
@@ -189,6 +194,7 @@ spec:
                                   items:
                                     description: One value.
                                     type: string
+                                    x-muster-ref: none
                                     maxLength: 63
                       address:
                         description: The instance with this address on the network.
@@ -247,6 +253,7 @@ spec:
                   additionalProperties:
                     description: The value of the key.
                     type: string
+                    x-muster-ref: none
                     maxLength: 65536
             status:
               description: What the controllers report.
@@ -272,12 +279,15 @@ spec:
                       instance:
                         description: The name of the Instance.
                         type: string
+                        x-muster-ref: { kind: Instance }
                       address:
                         description: Its address on the network.
                         type: string
+                        x-muster-ref: none
                       member:
                         description: The Member that it runs on.
                         type: string
+                        x-muster-ref: { kind: Member, rename: follow }
                 draining:
                   description: Former targets that still run. They get no new connections, and may have open ones.
                   type: array
@@ -290,9 +300,11 @@ spec:
                       instance:
                         description: The name of the Instance.
                         type: string
+                        x-muster-ref: { kind: Instance }
                       address:
                         description: Its address on the network.
                         type: string
+                        x-muster-ref: none
                       revision:
                         description: The status.revision that removed it from the targets.
                         type: integer
@@ -308,6 +320,7 @@ spec:
                   items:
                     description: The name of a Member.
                     type: string
+                    x-muster-ref: { kind: Member, rename: follow }
                 acknowledged:
                   description: The revision that each member has applied, by member name. Present only while a target is draining.
                   type: object

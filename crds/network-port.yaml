@@ -85,10 +85,12 @@ spec:
                 network:
                   description: The name of the Network.
                   type: string
+                  x-muster-ref: { kind: Network }
                   maxLength: 15
                 instance:
                   description: The name of the Instance.
                   type: string
+                  x-muster-ref: { kind: Instance }
                   maxLength: 63
                   pattern: ^[a-z0-9]([a-z0-9-]*[a-z0-9])?$
                 dnsAliases:
@@ -99,19 +101,23 @@ spec:
                   items:
                     description: A name in lower case.
                     type: string
+                    x-muster-ref: none
                     maxLength: 63
                     pattern: ^[a-z0-9_][a-z0-9_-]*(\.[a-z0-9_][a-z0-9_-]*)*$
                 device:
                   description: The NIC's device name in the instance's spec.
                   type: string
+                  x-muster-ref: none
                   maxLength: 253
                 member:
                   description: The member that the instance is on.
                   type: string
+                  x-muster-ref: { kind: Member, rename: follow }
                   maxLength: 253
                 hwaddr:
                   description: The NIC's MAC address.
                   type: string
+                  x-muster-ref: none
                   pattern: ^[0-9a-f]{2}(:[0-9a-f]{2}){5}$
                 ipv4Address:
                   description: The requested IPv4 address, if any.
@@ -139,6 +145,7 @@ spec:
                   items:
                     description: The name of a NetworkACL of the same namespace.
                     type: string
+                    x-muster-ref: { kind: NetworkACL }
                     maxLength: 253
                 unfiltered:
                   description: Whether the network lets the NIC send from any address.
@@ -158,12 +165,15 @@ spec:
                 hwaddr:
                   description: The allocated MAC address.
                   type: string
+                  x-muster-ref: none
                 ipv4Address:
                   description: The allocated IPv4 address.
                   type: string
+                  x-muster-ref: none
                 ipv6Address:
                   description: The allocated IPv6 address.
                   type: string
+                  x-muster-ref: none
                 routes:
                   description: The allocated subnets; one that overlaps another port's is omitted.
                   type: array
@@ -171,6 +181,7 @@ spec:
                   items:
                     description: An IPv4 or IPv6 subnet.
                     type: string
+                    x-muster-ref: none
                 conditions:
                   description: >-
                     Allocated is True when the port has everything that it requests; otherwise the message gives the cause.

@@ -77,10 +77,12 @@ spec:
                   items:
                     description: The name of a Network.
                     type: string
+                    x-muster-ref: { kind: Network, rename: follow, deletion: warn }
                     maxLength: 15
                 namespace:
                   description: Only the instances of this namespace, as INSTANCE.ZONE.
                   type: string
+                  x-muster-ref: { kind: Namespace, rename: follow, deletion: warn }
                   maxLength: 63
                   pattern: ^[a-z0-9]([a-z0-9-]*[a-z0-9])?$
                 nameservers:
@@ -93,6 +95,7 @@ spec:
                   items:
                     description: A fully qualified name, without a trailing dot.
                     type: string
+                    x-muster-ref: none
                     maxLength: 253
                     pattern: ^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?(\.[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?)*$
                 peers:
@@ -111,11 +114,13 @@ spec:
                       name:
                         description: A name of your choice.
                         type: string
+                        x-muster-ref: none
                         maxLength: 30
                         pattern: ^[a-z0-9]([a-z0-9-]*[a-z0-9])?$
                       address:
                         description: The peer's IPv4 or IPv6 address, for both its queries and notifications.
                         type: string
+                        x-muster-ref: none
                         maxLength: 39
                         x-kubernetes-validations:
                           - rule: isIP(self)
@@ -144,6 +149,7 @@ spec:
                       name:
                         description: The name within the zone, or @ for the zone itself.
                         type: string
+                        x-muster-ref: none
                         maxLength: 200
                         pattern: ^(@|(\*|[a-z0-9_-]{1,63})(\.[a-z0-9_-]{1,63})*)$
                       type:
@@ -153,6 +159,7 @@ spec:
                       value:
                         description: As in a zone file, such as "10 mail.example.org.".
                         type: string
+                        x-muster-ref: none
                         maxLength: 2048
                         pattern: ^[ -~]+$
                       ttlSeconds:
@@ -180,6 +187,7 @@ spec:
                 digest:
                   description: Internal. A digest of the records at this serial.
                   type: string
+                  x-muster-ref: none
                 recordCount:
                   description: The number of records.
                   type: integer
@@ -197,6 +205,7 @@ spec:
                       name:
                         description: The name of the Member.
                         type: string
+                        x-muster-ref: { kind: Member, rename: follow }
                       state:
                         description: 'Created: it is served. Unavailable: a key is missing. Errored: see the message.'
                         type: string
@@ -208,6 +217,7 @@ spec:
                       message:
                         description: What went wrong, in one sentence.
                         type: string
+                        x-muster-ref: none
                 conditions:
                   description: >-
                     Published is True when the zone's networks exist. Ready is True when every online member serves the zone.

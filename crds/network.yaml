@@ -139,11 +139,13 @@ spec:
                 description:
                   description: A free-form description.
                   type: string
+                  x-muster-ref: none
                   maxLength: 1024
                 parent:
                   description: >-
                     The parent interface on members that have none in members. LXD: parent.
                   type: string
+                  x-muster-ref: none
                   maxLength: 15
                   pattern: ^[A-Za-z0-9][A-Za-z0-9_.-]*$
                 vlan:
@@ -212,6 +214,7 @@ spec:
                         The bridge's MAC address. By default it is derived from the cluster and the network, so it is the same on
                         every member and after a restart. Only in the mode standard. LXD: bridge.hwaddr.
                       type: string
+                      x-muster-ref: none
                       pattern: ^[0-9a-f][02468ace](:[0-9a-f]{2}){5}$
                 ipv4:
                   description: The IPv4 subnet.
@@ -226,6 +229,7 @@ spec:
                         if the network spans the members, 240.0.0.1/8 for a fan); or "none" for no IPv4. Default auto. The chosen
                         subnet is in status.ipv4Address, and does not change. LXD: ipv4.address, fan.overlay_subnet.
                       type: string
+                      x-muster-ref: none
                       pattern: ^(auto|none|((25[0-5]|2[0-4][0-9]|1?[0-9]?[0-9])\.){3}(25[0-5]|2[0-4][0-9]|1?[0-9]?[0-9])/([89]|[12][0-9]|30))$
                     nat:
                       description: >-
@@ -255,6 +259,7 @@ spec:
                       items:
                         description: FIRST-LAST, both within the subnet.
                         type: string
+                        x-muster-ref: none
                         pattern: ^((25[0-5]|2[0-4][0-9]|1?[0-9]?[0-9])\.){3}(25[0-5]|2[0-4][0-9]|1?[0-9]?[0-9])-((25[0-5]|2[0-4][0-9]|1?[0-9]?[0-9])\.){3}(25[0-5]|2[0-4][0-9]|1?[0-9]?[0-9])$
                     dhcpExpirySeconds:
                       description: >-
@@ -275,6 +280,7 @@ spec:
                         The gateway's address and prefix length, as in "fd42:5::1/64"; "auto" to choose a random unique-local /64;
                         or "none" for no IPv6. Default none. LXD: ipv6.address.
                       type: string
+                      x-muster-ref: none
                       maxLength: 43
                       pattern: ^(auto|none|[0-9A-Fa-f:]*:[0-9A-Fa-f:.]*/([1-9][0-9]|1[01][0-9]|12[0-6]))$
                     nat:
@@ -310,6 +316,7 @@ spec:
                       description: >-
                         The DNS domain of the instances. Default "muster". LXD: dns.domain.
                       type: string
+                      x-muster-ref: none
                       minLength: 1
                       maxLength: 253
                       pattern: ^[a-z0-9]([a-z0-9-]*[a-z0-9])?(\.[a-z0-9]([a-z0-9-]*[a-z0-9])?)*$
@@ -329,6 +336,7 @@ spec:
                       items:
                         description: A domain.
                         type: string
+                        x-muster-ref: none
                         maxLength: 40
                         pattern: ^[a-z0-9]([a-z0-9-]*[a-z0-9])?(\.[a-z0-9]([a-z0-9-]*[a-z0-9])?)*$
                 raw:
@@ -340,6 +348,7 @@ spec:
                         Lines that are appended to the configuration of dnsmasq. Requires a grant in hostAccess of the Cluster. LXD:
                         raw.dnsmasq.
                       type: string
+                      x-muster-ref: none
                       maxLength: 65536
                 namespaces:
                   description: >-
@@ -353,6 +362,7 @@ spec:
                   items:
                     description: The name of a namespace.
                     type: string
+                    x-muster-ref: { kind: Namespace, rename: follow, deletion: warn }
                     maxLength: 63
                     pattern: ^[a-z0-9]([a-z0-9-]*[a-z0-9])?$
                 peers:
@@ -365,6 +375,7 @@ spec:
                   items:
                     description: The name of a Network.
                     type: string
+                    x-muster-ref: { kind: Network, rename: follow }
                     maxLength: 15
                     pattern: ^[a-z]([a-z0-9.-]*[a-z0-9])?$
                 grants:
@@ -387,6 +398,7 @@ spec:
                         items:
                           description: NAMESPACE/NAME, NAMESPACE/* or *.
                           type: string
+                          x-muster-ref: { kind: Instance, form: key, rename: warn }
                           maxLength: 127
                           pattern: ^(\*|[a-z0-9]([a-z0-9-]*[a-z0-9])?/(\*|[a-z]([a-z0-9-]*[a-z0-9])?))$
                       routes:
@@ -419,6 +431,7 @@ spec:
                         items:
                           description: An ID such as "10", or a range such as "100-199".
                           type: string
+                          x-muster-ref: none
                           pattern: ^[1-9][0-9]{0,3}(-[1-9][0-9]{0,3})?$
                       maxPriority:
                         description: The highest packet priority that they may set. Default 0.
@@ -431,6 +444,7 @@ spec:
                           Limits the grant to the instance with this UID, so that a later one of the same name does not inherit it.
                           Automatic grants have it.
                         type: string
+                        x-muster-ref: none
                         maxLength: 64
                       automatic:
                         description: >-
@@ -448,6 +462,8 @@ spec:
                   items:
                     description: The name of a NetworkACL, or default/NAME.
                     type: string
+                    x-muster-ref:
+                      { kind: NetworkACL, namespace: muster-system, rename: follow, deletion: warn }
                     maxLength: 253
                     pattern: ^(default/)?[a-z0-9]([a-z0-9.-]*[a-z0-9])?$
                 aclDefaults:
@@ -489,6 +505,7 @@ spec:
                         The Network that connects it to external networks, which must have a spec.uplink. Default: none, so it is
                         isolated. LXD: network.
                       type: string
+                      x-muster-ref: { kind: Network, deletion: warn }
                       maxLength: 15
                       pattern: ^[a-z]([a-z0-9.-]*[a-z0-9])?$
                 uplink:
@@ -506,12 +523,14 @@ spec:
                       items:
                         description: FIRST-LAST, both within the subnet.
                         type: string
+                        x-muster-ref: none
                         pattern: ^((25[0-5]|2[0-4][0-9]|1?[0-9]?[0-9])\.){3}(25[0-5]|2[0-4][0-9]|1?[0-9]?[0-9])-((25[0-5]|2[0-4][0-9]|1?[0-9]?[0-9])\.){3}(25[0-5]|2[0-4][0-9]|1?[0-9]?[0-9])$
                     ipv4Gateway:
                       description: >-
                         The next-hop router and prefix length, as in "192.0.2.1/24". A bridge is its own gateway. LXD:
                         ipv4.gateway.
                       type: string
+                      x-muster-ref: none
                       pattern: ^((25[0-5]|2[0-4][0-9]|1?[0-9]?[0-9])\.){3}(25[0-5]|2[0-4][0-9]|1?[0-9]?[0-9])/([89]|[12][0-9]|30)$
                     ipv6Gateway:
                       description: 'The same for IPv6, in a /64. LXD: ipv6.gateway.'
@@ -529,6 +548,7 @@ spec:
                       items:
                         description: An IPv4 or IPv6 address.
                         type: string
+                        x-muster-ref: none
                         maxLength: 39
                         x-kubernetes-validations:
                           - rule: isIP(self)
@@ -584,6 +604,7 @@ spec:
                           passwordKey:
                             description: The key of its password in the Secret bgp-passwords of the namespace muster-system.
                             type: string
+                            x-muster-ref: none
                             maxLength: 253
                             pattern: ^[A-Za-z0-9._-]+$
                           holdSeconds:
@@ -602,6 +623,7 @@ spec:
                             items:
                               description: The name of a Member.
                               type: string
+                              x-muster-ref: { kind: Member, rename: follow, deletion: warn }
                               maxLength: 253
                 unfilteredInstances:
                   description: >-
@@ -615,6 +637,7 @@ spec:
                   items:
                     description: NAMESPACE/NAME, NAMESPACE/* or *.
                     type: string
+                    x-muster-ref: { kind: Instance, form: key, rename: warn }
                     maxLength: 127
                     pattern: ^(\*|[a-z0-9]([a-z0-9-]*[a-z0-9])?/(\*|[a-z]([a-z0-9-]*[a-z0-9])?))$
                 config:
@@ -625,6 +648,7 @@ spec:
                   additionalProperties:
                     description: The value of the key.
                     type: string
+                    x-muster-ref: none
                     maxLength: 65536
                 members:
                   description: Member-specific settings. A member without an entry uses the defaults.
@@ -640,6 +664,7 @@ spec:
                       name:
                         description: The name of the Member.
                         type: string
+                        x-muster-ref: { kind: Member, rename: follow }
                         minLength: 1
                         maxLength: 253
                       parent:
@@ -647,6 +672,7 @@ spec:
                           The parent interface on this member. A member without a parent does not take part in such a network.
                           LXD: parent.
                         type: string
+                        x-muster-ref: none
                         maxLength: 15
                         pattern: ^[A-Za-z0-9][A-Za-z0-9_.-]*$
                       tunnelAddress:
@@ -654,6 +680,7 @@ spec:
                           The member's tunnel endpoint. Default: the address at which other members reach it. LXD:
                           tunnel.NAME.local.
                         type: string
+                        x-muster-ref: none
                         maxLength: 39
                         x-kubernetes-validations:
                           - rule: isIP(self)
@@ -682,6 +709,7 @@ spec:
                         items:
                           description: The name of an interface.
                           type: string
+                          x-muster-ref: none
                           minLength: 1
                           maxLength: 15
                           pattern: ^[^/\s:]+$
@@ -700,9 +728,11 @@ spec:
                 ipv4Address:
                   description: The gateway's IPv4 address and prefix length; absent without IPv4.
                   type: string
+                  x-muster-ref: none
                 ipv6Address:
                   description: The gateway's IPv6 address and prefix length; absent without IPv6.
                   type: string
+                  x-muster-ref: none
                 tunnelId:
                   description: The VNI or key of its tunnels.
                   type: integer
@@ -716,12 +746,15 @@ spec:
                     uplink:
                       description: The uplink Network.
                       type: string
+                      x-muster-ref: { kind: Network }
                     ipv4Address:
                       description: The IPv4 address of its router on the uplink.
                       type: string
+                      x-muster-ref: none
                     ipv6Address:
                       description: The IPv6 address of its router on the uplink.
                       type: string
+                      x-muster-ref: none
                     gateways:
                       description: The gateway members. The first one that is alive carries all traffic.
                       type: array
@@ -729,6 +762,7 @@ spec:
                       items:
                         description: The name of a Member.
                         type: string
+                        x-muster-ref: { kind: Member, rename: follow }
                 wireGuardPort:
                   description: Present while its tunnels are encrypted. The UDP port that carries them.
                   type: integer
@@ -748,18 +782,23 @@ spec:
                       name:
                         description: The name of the Member.
                         type: string
+                        x-muster-ref: { kind: Member, rename: follow }
                       hwaddr:
                         description: The MAC address of its bridge.
                         type: string
+                        x-muster-ref: none
                       ipv4Address:
                         description: Its own IPv4 address; absent without IPv4, or when none is left.
                         type: string
+                        x-muster-ref: none
                       ipv6Address:
                         description: Its own IPv6 address.
                         type: string
+                        x-muster-ref: none
                       tunnelAddress:
                         description: Its tunnel endpoint.
                         type: string
+                        x-muster-ref: none
                 peers:
                   description: The entries of spec.peers that also list this network, and have the same type and scope.
                   type: array
@@ -767,6 +806,7 @@ spec:
                   items:
                     description: The name of a Network.
                     type: string
+                    x-muster-ref: { kind: Network }
                 members:
                   description: The network on each member. Each entry is written by that member.
                   type: array
@@ -780,6 +820,7 @@ spec:
                       name:
                         description: The name of the Member.
                         type: string
+                        x-muster-ref: { kind: Member, rename: follow }
                       state:
                         description: >-
                           Pending: being created. Created: usable. Errored: creation failed, and will be retried. Deleting: being
@@ -793,15 +834,18 @@ spec:
                       message:
                         description: What went wrong, or what the member is waiting for.
                         type: string
+                        x-muster-ref: none
                       firewall:
                         description: Which of this network's traffic a host firewall drops, and how to fix that.
                         type: string
+                        x-muster-ref: none
                       probing:
                         description: This member's first probes of its tunnels have not ended.
                         type: boolean
                       probeAddress:
                         description: For OVN, the address at which this member responds to probes through the tunnels.
                         type: string
+                        x-muster-ref: none
                         maxLength: 39
                       unreachable:
                         description: The members that this one's probes do not reach through the tunnels, whether or not they are online.
@@ -814,9 +858,11 @@ spec:
                             member:
                               description: Its name.
                               type: string
+                              x-muster-ref: { kind: Member, rename: follow }
                             message:
                               description: What the probes show, and the likely cause.
                               type: string
+                              x-muster-ref: none
                       bgpPeers:
                         description: The sessions of this member with the routers of spec.bgp.
                         type: array
@@ -828,6 +874,7 @@ spec:
                             address:
                               description: The router's address.
                               type: string
+                              x-muster-ref: none
                             state:
                               description: >-
                                 The session's state. Connecting: the router has not accepted it yet. Failed: no connection is
@@ -837,6 +884,7 @@ spec:
                             message:
                               description: Why it failed.
                               type: string
+                              x-muster-ref: none
                 conditions:
                   description: >-
                     Allocated is True once the subnet is chosen; Peered when all peers list this network; Ready when every online

@@ -61,6 +61,7 @@ spec:
                     The http or https URL of the webhook. If the URL is itself a secret, omit it here, and put it into the Secret's
                     key url.
                   type: string
+                  x-muster-ref: none
                   maxLength: 2048
                   pattern: ^https?://[^\s/?#@]+([/?][^\s#]*)?$
                 secretName:
@@ -68,6 +69,7 @@ spec:
                     A Secret in the namespace muster-system. Its key signingKey, of at least 24 bytes, signs each request. Optional
                     keys: url, authorization for that header, and ca.crt.
                   type: string
+                  x-muster-ref: { kind: Secret, namespace: muster-system, deletion: warn }
                   maxLength: 253
                   pattern: ^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$
                 topics:
@@ -94,11 +96,13 @@ spec:
                       kind:
                         description: The kind of the object that the Event is about, such as Instance.
                         type: string
+                        x-muster-ref: none
                         maxLength: 63
                         pattern: ^[A-Z][A-Za-z0-9]*$
                       namespace:
                         description: The namespace of that object.
                         type: string
+                        x-muster-ref: { kind: Namespace, rename: follow }
                         minLength: 1
                         maxLength: 63
                       type:
@@ -108,6 +112,7 @@ spec:
                       reason:
                         description: The reason of the Event, as "kubectl get events" shows it.
                         type: string
+                        x-muster-ref: none
                         minLength: 1
                         maxLength: 128
                 requestsPerMinute:
@@ -119,6 +124,7 @@ spec:
                 description:
                   description: A free-form description.
                   type: string
+                  x-muster-ref: none
                   maxLength: 1024
             status:
               description: Ready means that the webhook accepted the last request.
@@ -135,6 +141,7 @@ spec:
                 sentVersion:
                   description: Internal. The resourceVersion up to which Events have been sent.
                   type: string
+                  x-muster-ref: none
                 lastSentAt:
                   description: When the webhook last accepted a request.
                   type: string

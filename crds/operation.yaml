@@ -90,6 +90,7 @@ spec:
                     name:
                       description: Its name, in the same namespace.
                       type: string
+                      x-muster-ref: { kind: [Instance, StorageVolume], form: withKind }
                       maxLength: 253
                       pattern: ^[a-z0-9][a-z0-9.-]*$
                 withVolumes:
@@ -113,6 +114,7 @@ spec:
                     disk is replaced, so the same manifest cannot erase a disk twice. RestoreBackup and RestoreTrash need it to overwrite an
                     instance or volume that exists.
                   type: string
+                  x-muster-ref: none
                   minLength: 1
                   maxLength: 64
                 snapshot:
@@ -120,17 +122,20 @@ spec:
                     The name of a Snapshot of the instance or volume, such as web.before. Required for Restore. Copy and Publish
                     use a temporary snapshot of the current disk by default.
                   type: string
+                  x-muster-ref: { kind: Snapshot }
                   maxLength: 253
                   pattern: ^[a-z0-9][a-z0-9.-]*$
                 image:
                   description: >-
                     For Rebuild: the Image to use, which becomes spec.image of the instance. The default is its current image.
                   type: string
+                  x-muster-ref: { kind: Image }
                   maxLength: 253
                   pattern: ^[a-z0-9][a-z0-9.-]*$
                 restorePoint:
                   description: 'Required for RestoreBackup: the name of a RestorePoint in the same namespace.'
                   type: string
+                  x-muster-ref: { kind: RestorePoint }
                   maxLength: 253
                   pattern: ^[a-z0-9][a-z0-9.-]*$
                 trashItem:
@@ -142,6 +147,7 @@ spec:
                       description: >-
                         Its name.
                       type: string
+                      x-muster-ref: { kind: TrashItem }
                       maxLength: 253
                       pattern: ^[a-z0-9][a-z0-9.-]*$
                     namespace:
@@ -174,6 +180,7 @@ spec:
                     name:
                       description: Its name.
                       type: string
+                      x-muster-ref: none
                       maxLength: 253
                       pattern: ^[a-z0-9][a-z0-9.-]*$
                     patch:
@@ -181,6 +188,7 @@ spec:
                         For Copy: a JSON merge patch for the spec of the copy. An instance starts from the spec of the original
                         without its addresses and placement, and a volume from its pool, size and content type.
                       type: object
+                      x-muster-ref: none
                       maxProperties: 64
                       x-kubernetes-preserve-unknown-fields: true
                     replace:
@@ -215,6 +223,7 @@ spec:
                     Internal. The value of spec.rebuild or spec.restore.request that this operation reports on. It has no timeout,
                     and is cancelled by removing that field.
                   type: string
+                  x-muster-ref: none
                   maxLength: 64
             status:
               description: What the controller reports.
@@ -237,6 +246,7 @@ spec:
                 progress:
                   description: What the running operation is doing or waiting for.
                   type: string
+                  x-muster-ref: none
                 finishedAt:
                   description: When its outcome was decided.
                   type: string
@@ -249,6 +259,7 @@ spec:
                     name:
                       description: The user name.
                       type: string
+                      x-muster-ref: none
                     groups:
                       description: The user's groups at that time.
                       type: array
@@ -256,9 +267,11 @@ spec:
                       items:
                         description: One group.
                         type: string
+                        x-muster-ref: none
                 targetUID:
                   description: Internal. The uid of the instance or volume. A later object with the same name is left alone.
                   type: string
+                  x-muster-ref: none
                 applied:
                   description: >-
                     True once the action has taken effect: the instance has stopped, the disk was replaced, or the copy or Image
@@ -276,9 +289,11 @@ spec:
                     reason:
                       description: The reason of its conditions.
                       type: string
+                      x-muster-ref: none
                     message:
                       description: The message of its conditions.
                       type: string
+                      x-muster-ref: none
                 conditions:
                   description: >-
                     As on a Job, Complete is true once it has succeeded, and Failed once it has failed or was cancelled. Ready has

@@ -91,6 +91,7 @@ spec:
                 description:
                   description: A free-form description.
                   type: string
+                  x-muster-ref: none
                   maxLength: 1024
             status:
               description: What the controllers report.
@@ -111,6 +112,7 @@ spec:
                   items:
                     description: The name of an Instance in the same namespace.
                     type: string
+                    x-muster-ref: none
                 memberCounts:
                   description: The number of the group's instances on each member; members without any are omitted.
                   type: array
@@ -124,6 +126,7 @@ spec:
                       member:
                         description: The name of the Member.
                         type: string
+                        x-muster-ref: { kind: Member, rename: follow }
                       count:
                         description: The number of the group's instances on that member, running or not.
                         type: integer

@@ -65,9 +65,11 @@ spec:
               description: The settings.
               type: object
               properties:
+                # Generated from instance.yaml by "npm run generate", down to status; do not edit.
                 description:
                   description: A free-form description.
                   type: string
+                  x-muster-ref: none
                   maxLength: 1024
                 evacuation:
                   description: >-
@@ -90,12 +92,14 @@ spec:
                         start; separate several with ", ". LXD:
                         snapshots.schedule.
                       type: string
+                      x-muster-ref: none
                       maxLength: 256
                     expiry:
                       description: >-
                         How long each snapshot is kept, such as "7d" or "1w 12H"; the units are S, M, H, d, w, m, y. Default:
                         forever. LXD: snapshots.expiry.
                       type: string
+                      x-muster-ref: none
                       maxLength: 64
                       pattern: ^([0-9]{1,9}[SMHdwmy]( +|$))*$
                     withVolumes:
@@ -129,6 +133,7 @@ spec:
                       description: >-
                         The host CPUs that the instance may use, such as "0-3,7". Default: any. LXD: limits.cpu with a set.
                       type: string
+                      x-muster-ref: none
                       maxLength: 1024
                       pattern: ^[0-9]+(-[0-9]+)?(,[0-9]+(-[0-9]+)?)*$
                     cpuAllowance:
@@ -137,6 +142,7 @@ spec:
                         instance without an allowance. "25ms/100ms" is a hard limit: that much CPU time in each period. Default
                         100%. LXD: limits.cpu.allowance.
                       type: string
+                      x-muster-ref: none
                       pattern: ^([1-9][0-9]{0,3}%|[1-9][0-9]{0,6}ms/([1-9][0-9]{0,2}|1000)ms)$
                     cpuPriority:
                       description: >-
@@ -152,6 +158,7 @@ spec:
                         optional B: "512Mi", "512MiB", "2GB". Or a percentage of the member's memory, from "1%" to "100%".
                         Default: all of the host's memory, or 1GiB for a virtual machine. LXD: limits.memory.
                       type: string
+                      x-muster-ref: none
                       maxLength: 32
                       pattern: ^([0-9]+(\.[0-9]+)?([KMGTPE]iB?|[kKMGTPE]B?|B)?|([1-9][0-9]?|100)%)$
                       x-kubernetes-validations:
@@ -162,6 +169,7 @@ spec:
                         A soft memory limit, as a size like that of memory. Above it, the instance is throttled and its memory is
                         reclaimed. Default: none. LXD: limits.memory with limits.memory.enforce=soft.
                       type: string
+                      x-muster-ref: none
                       maxLength: 32
                       pattern: ^[0-9]+(\.[0-9]+)?([KMGTPE]iB?|[kKMGTPE]B?|B)?$
                     hugePages:
@@ -174,6 +182,7 @@ spec:
                         The swap limit, in addition to memory: a size, which requires a memory limit; 0 for none; or "unlimited",
                         the default. LXD: limits.memory.swap, where false is 0 and true is unlimited.
                       type: string
+                      x-muster-ref: none
                       maxLength: 32
                       pattern: ^([0-9]+(\.[0-9]+)?([KMGTPE]iB?|[kKMGTPE]B?|B)?|unlimited)$
                     processes:
@@ -203,17 +212,20 @@ spec:
                       description: >-
                         The user data, such as a document that begins with "#cloud-config". LXD: cloud-init.user-data.
                       type: string
+                      x-muster-ref: none
                       maxLength: 65536
                     vendorData:
                       description: >-
                         The vendor data, usually from the cluster's operator; user data overrides it. LXD: cloud-init.vendor-data.
                       type: string
+                      x-muster-ref: none
                       maxLength: 65536
                     networkConfig:
                       description: >-
                         The network configuration. Default for a container: that of the image's templates, else DHCP on each
                         NIC. Default for a VM: DHCP on the first NIC. LXD: cloud-init.network-config.
                       type: string
+                      x-muster-ref: none
                       maxLength: 65536
                     userDataFrom:
                       description: The source of userData, which must be UTF-8 text.
@@ -230,11 +242,13 @@ spec:
                             name:
                               description: The name of the Secret.
                               type: string
+                              x-muster-ref: { kind: Secret, deletion: warn, restore: require }
                               maxLength: 253
                               pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                             key:
                               description: The key.
                               type: string
+                              x-muster-ref: none
                               maxLength: 253
                               pattern: ^\.?[-_A-Za-z0-9][-._A-Za-z0-9]*$
                             optional:
@@ -248,11 +262,13 @@ spec:
                             name:
                               description: The name of the ConfigMap.
                               type: string
+                              x-muster-ref: { kind: ConfigMap, deletion: warn, restore: require }
                               maxLength: 253
                               pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                             key:
                               description: The key.
                               type: string
+                              x-muster-ref: none
                               maxLength: 253
                               pattern: ^\.?[-_A-Za-z0-9][-._A-Za-z0-9]*$
                             optional:
@@ -273,11 +289,13 @@ spec:
                             name:
                               description: The name of the Secret.
                               type: string
+                              x-muster-ref: { kind: Secret, deletion: warn, restore: require }
                               maxLength: 253
                               pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                             key:
                               description: The key.
                               type: string
+                              x-muster-ref: none
                               maxLength: 253
                               pattern: ^\.?[-_A-Za-z0-9][-._A-Za-z0-9]*$
                             optional:
@@ -291,11 +309,13 @@ spec:
                             name:
                               description: The name of the ConfigMap.
                               type: string
+                              x-muster-ref: { kind: ConfigMap, deletion: warn, restore: require }
                               maxLength: 253
                               pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                             key:
                               description: The key.
                               type: string
+                              x-muster-ref: none
                               maxLength: 253
                               pattern: ^\.?[-_A-Za-z0-9][-._A-Za-z0-9]*$
                             optional:
@@ -316,11 +336,13 @@ spec:
                             name:
                               description: The name of the Secret.
                               type: string
+                              x-muster-ref: { kind: Secret, deletion: warn, restore: require }
                               maxLength: 253
                               pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                             key:
                               description: The key.
                               type: string
+                              x-muster-ref: none
                               maxLength: 253
                               pattern: ^\.?[-_A-Za-z0-9][-._A-Za-z0-9]*$
                             optional:
@@ -334,11 +356,13 @@ spec:
                             name:
                               description: The name of the ConfigMap.
                               type: string
+                              x-muster-ref: { kind: ConfigMap, deletion: warn, restore: require }
                               maxLength: 253
                               pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                             key:
                               description: The key.
                               type: string
+                              x-muster-ref: none
                               maxLength: 253
                               pattern: ^\.?[-_A-Za-z0-9][-._A-Za-z0-9]*$
                             optional:
@@ -361,6 +385,7 @@ spec:
                           value:
                             description: The keys, one on each line.
                             type: string
+                            x-muster-ref: none
                             maxLength: 16384
                             x-kubernetes-validations:
                               - rule: self.matches(r'^(([ \t\r]*(#.*)?|(.*[ \t])?(ssh|ecdsa|sk)-\S+[ \t]+AAAA.*)(\n|$))*$')
@@ -380,11 +405,13 @@ spec:
                                   name:
                                     description: The name of the Secret.
                                     type: string
+                                    x-muster-ref: { kind: Secret, deletion: warn, restore: require }
                                     maxLength: 253
                                     pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                                   key:
                                     description: The key.
                                     type: string
+                                    x-muster-ref: none
                                     maxLength: 253
                                     pattern: ^\.?[-_A-Za-z0-9][-._A-Za-z0-9]*$
                                   optional:
@@ -398,11 +425,13 @@ spec:
                                   name:
                                     description: The name of the ConfigMap.
                                     type: string
+                                    x-muster-ref: { kind: ConfigMap, deletion: warn, restore: require }
                                     maxLength: 253
                                     pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                                   key:
                                     description: The key.
                                     type: string
+                                    x-muster-ref: none
                                     maxLength: 253
                                     pattern: ^\.?[-_A-Za-z0-9][-._A-Za-z0-9]*$
                                   optional:
@@ -428,6 +457,7 @@ spec:
                       name:
                         description: The name of the variable.
                         type: string
+                        x-muster-ref: none
                         maxLength: 253
                         pattern: ^[A-Za-z_][A-Za-z0-9_.-]*$
                       value:
@@ -435,6 +465,7 @@ spec:
                           The value. $(NAME) is replaced by a variable of envFrom or of an earlier entry, and $$ by $.
                           Default: empty.
                         type: string
+                        x-muster-ref: none
                         maxLength: 32768
                       valueFrom:
                         description: The source of the value, which must be UTF-8 text without NUL.
@@ -451,11 +482,13 @@ spec:
                               name:
                                 description: The name of the Secret.
                                 type: string
+                                x-muster-ref: { kind: Secret, deletion: warn, restore: require }
                                 maxLength: 253
                                 pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                               key:
                                 description: The key.
                                 type: string
+                                x-muster-ref: none
                                 maxLength: 253
                                 pattern: ^\.?[-_A-Za-z0-9][-._A-Za-z0-9]*$
                               optional:
@@ -469,11 +502,13 @@ spec:
                               name:
                                 description: The name of the ConfigMap.
                                 type: string
+                                x-muster-ref: { kind: ConfigMap, deletion: warn, restore: require }
                                 maxLength: 253
                                 pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                               key:
                                 description: The key.
                                 type: string
+                                x-muster-ref: none
                                 maxLength: 253
                                 pattern: ^\.?[-_A-Za-z0-9][-._A-Za-z0-9]*$
                               optional:
@@ -496,6 +531,7 @@ spec:
                       prefix:
                         description: Put before each key.
                         type: string
+                        x-muster-ref: none
                         maxLength: 63
                         pattern: ^[A-Za-z_][A-Za-z0-9_.-]*$
                       secretRef:
@@ -506,6 +542,7 @@ spec:
                           name:
                             description: The name of the Secret.
                             type: string
+                            x-muster-ref: { kind: Secret, deletion: warn, restore: require }
                             maxLength: 253
                             pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                           optional:
@@ -519,6 +556,7 @@ spec:
                           name:
                             description: The name of the ConfigMap.
                             type: string
+                            x-muster-ref: { kind: ConfigMap, deletion: warn, restore: require }
                             maxLength: 253
                             pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                           optional:
@@ -547,6 +585,7 @@ spec:
                       path:
                         description: The absolute path of the directory. It hides what the disk has there.
                         type: string
+                        x-muster-ref: none
                         maxLength: 1024
                         pattern: ^(/[-\w.@+]+)+$
                       secretRef:
@@ -557,6 +596,7 @@ spec:
                           name:
                             description: The name of the Secret.
                             type: string
+                            x-muster-ref: { kind: Secret, deletion: warn, restore: require }
                             maxLength: 253
                             pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                           optional:
@@ -570,6 +610,7 @@ spec:
                           name:
                             description: The name of the ConfigMap.
                             type: string
+                            x-muster-ref: { kind: ConfigMap, deletion: warn, restore: require }
                             maxLength: 253
                             pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                           optional:
@@ -589,20 +630,24 @@ spec:
                             key:
                               description: The key.
                               type: string
+                              x-muster-ref: none
                               maxLength: 253
                               pattern: ^\.?[-_A-Za-z0-9][-._A-Za-z0-9]*$
                             path:
                               description: 'The name of the file, without a directory. Default: the key.'
                               type: string
+                              x-muster-ref: none
                               maxLength: 253
                               pattern: ^\.?[-_A-Za-z0-9][-._A-Za-z0-9]*$
                             mode:
                               description: The permissions of this file, in octal digits.
                               type: string
+                              x-muster-ref: none
                               pattern: ^0?[0-7]{3}$
                       mode:
                         description: 'The permissions of the files, in octal digits. Default: 0644.'
                         type: string
+                        x-muster-ref: none
                         pattern: ^0?[0-7]{3}$
                       uid:
                         description: 'The user ID that owns the files, in the instance. Default: 0.'
@@ -631,6 +676,7 @@ spec:
                       items:
                         description: The program, or an argument.
                         type: string
+                        x-muster-ref: none
                         maxLength: 4096
                     port:
                       description: A TCP port on which something in the instance must be listening.
@@ -654,6 +700,7 @@ spec:
                       items:
                         description: The program, or an argument.
                         type: string
+                        x-muster-ref: none
                         maxLength: 4096
                     after:
                       description: >-
@@ -665,6 +712,7 @@ spec:
                       items:
                         description: The program, or an argument.
                         type: string
+                        x-muster-ref: none
                         maxLength: 4096
                     timeoutSeconds:
                       description: The time after which "before" or "after" is killed and counts as failed. Default 60.
@@ -685,6 +733,7 @@ spec:
                       items:
                         description: The program, or an argument.
                         type: string
+                        x-muster-ref: none
                         maxLength: 4096
                 liveness:
                   description: >-
@@ -703,6 +752,7 @@ spec:
                       items:
                         description: The program, or an argument.
                         type: string
+                        x-muster-ref: none
                         maxLength: 4096
                     port:
                       description: A TCP port on which something in the instance must be listening.
@@ -780,7 +830,8 @@ spec:
                   properties:
                     nesting:
                       description: >-
-                        Allows nested containers, including Docker. Requires a grant in hostAccess of the Cluster. Default false.
+                        Allows nested containers, including Docker. In a VM's own spec, it allows nested virtualization.
+                        Requires a grant in hostAccess of the Cluster. Default false.
                         LXD: security.nesting.
                       type: boolean
                     privileged:
@@ -841,6 +892,7 @@ spec:
                       items:
                         description: The name of a module, such as br_netfilter.
                         type: string
+                        x-muster-ref: none
                         pattern: ^[A-Za-z0-9][A-Za-z0-9_-]{0,63}$
                     sysctl:
                       description: >-
@@ -854,6 +906,7 @@ spec:
                       additionalProperties:
                         description: The value, on one line.
                         type: string
+                        x-muster-ref: none
                         maxLength: 1024
                         pattern: ^[\t -~]+$
                 raw:
@@ -866,12 +919,14 @@ spec:
                         range on the host, and the ID or range in the container, as in "both 1000 1000". Requires a grant in
                         hostAccess of the Cluster. LXD: raw.idmap.
                       type: string
+                      x-muster-ref: none
                       maxLength: 4096
                     lxc:
                       description: >-
                         Lines of "KEY = VALUE" that are appended to the container's LXC configuration. Requires a grant in hostAccess
                         of the Cluster. LXD: raw.lxc.
                       type: string
+                      x-muster-ref: none
                       maxLength: 65536
                 migration:
                   description: Settings for moves between members.
@@ -886,6 +941,7 @@ spec:
                         The bandwidth limit of a live move, for disk and memory together while the VM runs, such as "500Mbit" or
                         "2Gbit". Default: no limit.
                       type: string
+                      x-muster-ref: none
                       maxLength: 16
                       pattern: ^[1-9][0-9]*[MG]bit$
                     maxPauseMilliseconds:
@@ -907,6 +963,7 @@ spec:
                   additionalProperties:
                     description: The value of the key.
                     type: string
+                    x-muster-ref: none
                     maxLength: 1048576
                 devices:
                   description: >-
@@ -946,6 +1003,7 @@ spec:
                         additionalProperties:
                           description: The value of the key.
                           type: string
+                          x-muster-ref: none
                           maxLength: 4096
                       disk:
                         description: For type disk. Every instance needs one with path "/", its root disk.
@@ -972,6 +1030,7 @@ spec:
                             description: >-
                               The mount path in the instance. "/" is the root disk. A block or iso volume has none. LXD: path.
                             type: string
+                            x-muster-ref: none
                             maxLength: 4096
                             pattern: ^/
                           source:
@@ -981,6 +1040,7 @@ spec:
                               device node, except one that every container has, such as /dev/null. LXD:
                               source.
                             type: string
+                            x-muster-ref: none
                             maxLength: 4096
                             pattern: ^(tmpfs:$|/)
                           volume:
@@ -988,6 +1048,7 @@ spec:
                               The StorageVolume in the same namespace to attach. Several instances on its member may use it at the
                               same time. LXD: source, with pool.
                             type: string
+                            x-muster-ref: { kind: StorageVolume, deletion: block, restore: rewrite }
                             minLength: 1
                             maxLength: 253
                           size:
@@ -997,6 +1058,7 @@ spec:
                               or with project quotas, and the image counts towards it; default unlimited. A virtual machine's root
                               disk can have one in any pool, default 10GiB, and can only grow. LXD: size.
                             type: string
+                            x-muster-ref: none
                             maxLength: 32
                             pattern: ^[0-9]+(\.[0-9]+)?([KMGTPE]iB?|[kKMGTPE]B?|B)?$
                           bootPriority:
@@ -1012,15 +1074,18 @@ spec:
                               The read limit of the root disk per second: bytes, in the same format as memory, or "200iops". LXD:
                               limits.read.
                             type: string
+                            x-muster-ref: none
                             pattern: ^[1-9][0-9]{0,8}([KMG]iB?|[kKMG]B?|B|iops)$
                           writeLimit:
                             description: >-
                               The write limit of the root disk, in the same format. LXD: limits.write.
                             type: string
+                            x-muster-ref: none
                             pattern: ^[1-9][0-9]{0,8}([KMG]iB?|[kKMG]B?|B|iops)$
                           mode:
                             description: The mode of a tmpfs, in octal, such as "1777". Default 0755.
                             type: string
+                            x-muster-ref: none
                             pattern: ^[0-7]{3,4}$
                           uid:
                             description: The owner of a tmpfs in the instance. Default 0.
@@ -1063,6 +1128,7 @@ spec:
                             description: >-
                               The StoragePool of the disk. Required for the root disk. LXD: pool.
                             type: string
+                            x-muster-ref: { kind: StoragePool, deletion: block }
                             minLength: 1
                             maxLength: 253
                       proxy:
@@ -1083,12 +1149,14 @@ spec:
                               The listen address: tcp:ADDRESS:PORT, udp:ADDRESS:PORT, unix:PATH or unix:@NAME, with an IPv6
                               address in brackets. PORT may be FIRST-LAST, up to 256 ports. LXD: listen.
                             type: string
+                            x-muster-ref: none
                             maxLength: 100
                             pattern: ^((tcp|udp):([0-9.]+|\[[0-9a-f:]+\]):[1-9][0-9]{0,4}(-[1-9][0-9]{0,4})?|unix:[/@][^\s]+)$
                           connect:
                             description: >-
                               The address to connect to, in the same format. LXD: connect.
                             type: string
+                            x-muster-ref: none
                             maxLength: 100
                             pattern: ^((tcp|udp):([0-9.]+|\[[0-9a-f:]+\]):[1-9][0-9]{0,4}(-[1-9][0-9]{0,4})?|unix:[/@][^\s]+)$
                           nat:
@@ -1107,6 +1175,7 @@ spec:
                             description: >-
                               The mode of the listening socket, in octal. Default 0755. LXD: mode.
                             type: string
+                            x-muster-ref: none
                             pattern: ^0?[0-7]{3}$
                           bind:
                             description: >-
@@ -1123,21 +1192,25 @@ spec:
                           pci:
                             description: 'The PCI address, such as "0000:01:00.0". LXD: pci.'
                             type: string
+                            x-muster-ref: none
                             pattern: ^[0-9a-f]{4}:[0-9a-f]{2}:[0-9a-f]{2}\.[0-7]$
                           vendorId:
                             description: >-
                               The vendor ID: four lower-case hexadecimal digits. LXD: vendorid.
                             type: string
+                            x-muster-ref: none
                             pattern: ^[0-9a-f]{4}$
                           productId:
                             description: >-
                               The product ID: four lower-case hexadecimal digits. LXD: productid.
                             type: string
+                            x-muster-ref: none
                             pattern: ^[0-9a-f]{4}$
                           mode:
                             description: >-
                               The mode of the device nodes, in octal. Default 0660. LXD: mode.
                             type: string
+                            x-muster-ref: none
                             pattern: ^0?[0-7]{3}$
                           uid:
                             description: >-
@@ -1163,15 +1236,18 @@ spec:
                             description: >-
                               The vendor ID: four lower-case hexadecimal digits. LXD: vendorid.
                             type: string
+                            x-muster-ref: none
                             pattern: ^[0-9a-f]{4}$
                           productId:
                             description: >-
                               The product ID: four lower-case hexadecimal digits. LXD: productid.
                             type: string
+                            x-muster-ref: none
                             pattern: ^[0-9a-f]{4}$
                           serial:
                             description: 'The serial number. LXD: serial.'
                             type: string
+                            x-muster-ref: none
                             maxLength: 255
                           required:
                             description: >-
@@ -1181,6 +1257,7 @@ spec:
                             description: >-
                               The mode of the device nodes, in octal. Default 0660. LXD: mode.
                             type: string
+                            x-muster-ref: none
                             pattern: ^0?[0-7]{3}$
                           uid:
                             description: >-
@@ -1206,6 +1283,7 @@ spec:
                           address:
                             description: 'Such as "0000:01:00.0". LXD: address.'
                             type: string
+                            x-muster-ref: none
                             pattern: ^[0-9a-f]{4}:[0-9a-f]{2}:[0-9a-f]{2}\.[0-7]$
                       tpm:
                         description: >-
@@ -1217,12 +1295,14 @@ spec:
                             description: >-
                               The device path in a container. Default /dev/tpm0. LXD: path.
                             type: string
+                            x-muster-ref: none
                             maxLength: 4096
                             pattern: ^/
                           resourceManagerPath:
                             description: >-
                               The resource manager's path in a container. Default /dev/tpmrm0. LXD: pathrm.
                             type: string
+                            x-muster-ref: none
                             maxLength: 4096
                             pattern: ^/
                       unixDevice:
@@ -1238,18 +1318,21 @@ spec:
                               With the source /dev/zfs: a ZFS dataset on the host, in which the container's root may create, mount
                               and snapshot datasets. Requires a grant in hostAccess of the Cluster. LXD: zfs.delegate.
                             type: string
+                            x-muster-ref: none
                             maxLength: 255
                             pattern: ^[A-Za-z][A-Za-z0-9_./-]*$
                           source:
                             description: >-
                               The host device, such as /dev/ttyUSB0. Requires a grant in hostAccess of the Cluster. LXD: source.
                             type: string
+                            x-muster-ref: none
                             maxLength: 4096
                             pattern: ^/dev/.
                           path:
                             description: >-
                               The path in the instance. Default: the same as on the host. LXD: path.
                             type: string
+                            x-muster-ref: none
                             maxLength: 4096
                             pattern: ^/
                           required:
@@ -1261,6 +1344,7 @@ spec:
                             description: >-
                               The mode of the node, in octal. Default 0660. LXD: mode.
                             type: string
+                            x-muster-ref: none
                             pattern: ^0?[0-7]{3}$
                           uid:
                             description: >-
@@ -1285,12 +1369,14 @@ spec:
                             description: >-
                               The Network that it is attached to. LXD: network.
                             type: string
+                            x-muster-ref: { kind: Network, rename: follow, deletion: block, restore: require }
                             minLength: 1
                             maxLength: 15
                           name:
                             description: >-
                               The interface name in the instance, at most 15 characters. Default: the device's name. LXD: name.
                             type: string
+                            x-muster-ref: none
                             minLength: 1
                             maxLength: 15
                             pattern: ^[^/\s:]+$
@@ -1298,6 +1384,7 @@ spec:
                             description: >-
                               The MAC address, in lower case. Default: a stable address derived from the instance. LXD: hwaddr.
                             type: string
+                            x-muster-ref: none
                             pattern: ^[0-9a-f][02468ace](:[0-9a-f]{2}){5}$
                           mtu:
                             description: >-
@@ -1321,6 +1408,8 @@ spec:
                             items:
                               description: The name of a NetworkACL.
                               type: string
+                              x-muster-ref:
+                                { kind: NetworkACL, rename: follow, deletion: warn, restore: require }
                               maxLength: 253
                               pattern: ^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$
                           vlan:
@@ -1356,6 +1445,7 @@ spec:
                               An alternative name for the host side of a container's NIC. It must begin with "veth", so that it
                               cannot be confused with a host interface. LXD: host_name.
                             type: string
+                            x-muster-ref: none
                             pattern: ^veth[a-z0-9-]{1,11}$
                           priority:
                             description: >-
@@ -1396,11 +1486,13 @@ spec:
                               The ingress rate limit in bits per second, such as 100Mbit. Excess traffic is dropped. Default: no
                               limit. LXD: limits.ingress.
                             type: string
+                            x-muster-ref: none
                             pattern: ^[1-9][0-9]{0,5}[kMGT]bit$
                           egressLimit:
                             description: >-
                               The egress rate limit, in the same format. LXD: limits.egress.
                             type: string
+                            x-muster-ref: none
                             pattern: ^[1-9][0-9]{0,5}[kMGT]bit$
                           ipv4Address:
                             description: >-

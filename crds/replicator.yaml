@@ -88,6 +88,7 @@ spec:
                     The ClusterLink to the other cluster; a namespace can have one replicator for each link. Requires the
                     permission "use" on that link. LXD: cluster.
                   type: string
+                  x-muster-ref: { kind: ClusterLink, deletion: warn }
                   maxLength: 253
                   pattern: ^[a-z0-9][a-z0-9.-]*$
                 schedule:
@@ -95,6 +96,7 @@ spec:
                     The schedule in UTC: five cron fields, or @hourly, @daily, @midnight, @weekly, @monthly, @annually, @yearly;
                     separate several with ", ". Default: only on request. LXD: schedule.
                   type: string
+                  x-muster-ref: none
                   maxLength: 256
                 run:
                   description: >-
@@ -105,6 +107,7 @@ spec:
                     request:
                       description: Any string, such as the time.
                       type: string
+                      x-muster-ref: none
                       minLength: 1
                       maxLength: 64
                     restore:
@@ -116,6 +119,7 @@ spec:
                     The StoragePool for new disks in the other cluster. Default: the one in their devices and that cluster's
                     profiles.
                   type: string
+                  x-muster-ref: none
                   minLength: 1
                   maxLength: 253
                 maxLagSeconds:
@@ -128,6 +132,7 @@ spec:
                 description:
                   description: A free-form description.
                   type: string
+                  x-muster-ref: none
                   maxLength: 1024
                 config:
                   description: >-
@@ -137,6 +142,7 @@ spec:
                   additionalProperties:
                     description: The value of the key.
                     type: string
+                    x-muster-ref: none
                     maxLength: 65536
             status:
               description: What the controller reports.
@@ -175,6 +181,7 @@ spec:
                       description: >-
                         The spec.request of its Transfers.
                       type: string
+                      x-muster-ref: none
                     restore:
                       description: Whether it copies in reverse.
                       type: boolean
@@ -186,9 +193,11 @@ spec:
                       description: >-
                         Why it did not begin.
                       type: string
+                      x-muster-ref: none
                 request:
                   description: The last spec.run.request that was handled.
                   type: string
+                  x-muster-ref: none
                 capture:
                   description: How the last copies were captured, by the worst of them.
                   type: object
@@ -206,6 +215,7 @@ spec:
                       items:
                         description: The name of a StorageVolume.
                         type: string
+                        x-muster-ref: { kind: StorageVolume }
                         maxLength: 253
                 copiedAt:
                   description: The point in time of the oldest copy. Absent while something has no copy yet.

@@ -58,6 +58,7 @@ spec:
                 schedule:
                   description: The BackupSchedule that took the backup.
                   type: string
+                  x-muster-ref: { kind: BackupSchedule }
                   maxLength: 63
                 takenAt:
                   description: When the backup started.
@@ -66,6 +67,7 @@ spec:
                 namespaceUID:
                   description: Internal. The UID of this namespace, so that the object is never created in a later one of the same name.
                   type: string
+                  x-muster-ref: none
                   maxLength: 36
                 inherited:
                   description: >-
@@ -89,7 +91,13 @@ spec:
                       name:
                         description: Its name at the time of the backup.
                         type: string
+                        x-muster-ref: { kind: [Instance, StorageVolume], form: withKind }
                         maxLength: 253
+                      identity:
+                        description: The UID that it had before any rename or restore. Absent in a point of an earlier release.
+                        type: string
+                        x-muster-ref: none
+                        maxLength: 64
                       sizeBytes:
                         description: The size of its packed disk.
                         type: integer
@@ -112,6 +120,7 @@ spec:
                             items:
                               description: The name of a StorageVolume.
                               type: string
+                              x-muster-ref: { kind: StorageVolume }
                               maxLength: 253
                       missing:
                         description: True if its disk could not be saved, so that it cannot be restored from this backup.

@@ -98,6 +98,7 @@ spec:
                   items:
                     description: The name of a Network.
                     type: string
+                    x-muster-ref: { kind: Network, rename: follow, deletion: warn }
                     minLength: 1
                     maxLength: 253
                 pools:
@@ -110,6 +111,7 @@ spec:
                   items:
                     description: The name of a StoragePool.
                     type: string
+                    x-muster-ref: { kind: StoragePool, deletion: warn }
                     minLength: 1
                     maxLength: 253
                 clusterGroups:
@@ -123,6 +125,7 @@ spec:
                   items:
                     description: The name of a ClusterGroup.
                     type: string
+                    x-muster-ref: { kind: ClusterGroup, rename: follow, deletion: warn }
                     minLength: 1
                     maxLength: 253
                 targets:
@@ -169,15 +172,19 @@ spec:
                       kind:
                         description: The kind of the object.
                         type: string
+                        x-muster-ref: none
                       name:
                         description: Its name.
                         type: string
+                        x-muster-ref: none
                       rule:
                         description: The field of this spec that forbids it.
                         type: string
+                        x-muster-ref: none
                       message:
                         description: The forbidden setting.
                         type: string
+                        x-muster-ref: none
                 conditions:
                   description: Compliant is True while nothing violates it.
                   type: array

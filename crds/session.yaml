@@ -63,6 +63,7 @@ spec:
                 user:
                   description: The name of the user.
                   type: string
+                  x-muster-ref: none
                   maxLength: 4096
                 by:
                   description: >-
@@ -73,10 +74,12 @@ spec:
                 address:
                   description: The IP address that signed in.
                   type: string
+                  x-muster-ref: none
                   maxLength: 64
                 userAgent:
                   description: The browser's User-Agent.
                   type: string
+                  x-muster-ref: none
                   maxLength: 256
                 expiresAt:
                   description: When the session expires. Using the session extends this.
@@ -88,6 +91,7 @@ spec:
                 seal:
                   description: The credential, encrypted for the members. It is useless without the cookie.
                   type: string
+                  x-muster-ref: none
                   maxLength: 65536
             status:
               description: What the members report.

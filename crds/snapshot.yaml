@@ -121,6 +121,7 @@ spec:
                     name:
                       description: Its name, in the same namespace.
                       type: string
+                      x-muster-ref: { kind: [Instance, StorageVolume], form: withKind }
                       minLength: 1
                       maxLength: 253
                 image:
@@ -128,6 +129,7 @@ spec:
                     The name of an Image in the same namespace to use as the content, instead of the current disk. Imports use
                     this to recreate snapshots. The Image may be deleted once the snapshot is taken.
                   type: string
+                  x-muster-ref: { kind: Image }
                   minLength: 1
                   maxLength: 253
                 from:
@@ -140,22 +142,26 @@ spec:
                     cluster:
                       description: The ClusterLink. A linked cluster that writes this field always gets its own link.
                       type: string
+                      x-muster-ref: { kind: ClusterLink }
                       maxLength: 253
                       pattern: ^[a-z0-9][a-z0-9.-]*$
                     namespace:
                       description: >-
                         Instead of cluster: the namespace in this cluster that has the snapshot.
                       type: string
+                      x-muster-ref: { kind: Namespace }
                       maxLength: 63
                       pattern: ^[a-z0-9]([a-z0-9-]*[a-z0-9])?$
                     name:
                       description: The name of the source snapshot.
                       type: string
+                      x-muster-ref: none
                       maxLength: 253
                       pattern: ^[a-z0-9][a-z0-9.-]*$
                     uid:
                       description: The uid of the source snapshot.
                       type: string
+                      x-muster-ref: none
                       maxLength: 64
                     takenAt:
                       description: When the source snapshot was taken.
@@ -171,11 +177,13 @@ spec:
                     name:
                       description: The name that it had.
                       type: string
+                      x-muster-ref: { kind: Snapshot }
                       maxLength: 253
                       pattern: ^[a-z0-9][a-z0-9.-]*$
                     uid:
                       description: The uid that it had.
                       type: string
+                      x-muster-ref: none
                       maxLength: 64
                     takenAt:
                       description: When it was taken.
@@ -198,6 +206,7 @@ spec:
                   items:
                     description: The name of a Snapshot in the same namespace.
                     type: string
+                    x-muster-ref: { kind: Snapshot }
                     maxLength: 253
                     pattern: ^[a-z0-9][a-z0-9.-]*$
                 withVolumes:
@@ -208,6 +217,7 @@ spec:
                 partOf:
                   description: Internal. The uid of the Snapshot whose withVolumes has created this one.
                   type: string
+                  x-muster-ref: none
                   maxLength: 64
                 capture:
                   description: Internal. The status.capture of the original, if this snapshot was renamed, transferred or imported.
@@ -226,6 +236,7 @@ spec:
                       items:
                         description: The name of a StorageVolume.
                         type: string
+                        x-muster-ref: { kind: StorageVolume }
                         maxLength: 253
                     volumes:
                       description: The volumes that a restore brings back together with the root disk.
@@ -239,11 +250,13 @@ spec:
                           name:
                             description: The name of the StorageVolume.
                             type: string
+                            x-muster-ref: { kind: StorageVolume }
                             maxLength: 253
                             pattern: ^[a-z0-9][a-z0-9.-]*$
                           snapshot:
                             description: The name of its Snapshot.
                             type: string
+                            x-muster-ref: { kind: Snapshot }
                             maxLength: 253
                             pattern: ^[a-z0-9][a-z0-9.-]*$
                 settings:
@@ -251,12 +264,14 @@ spec:
                     The instance's settings, or the volume's config, when the Snapshot was created, as JSON. A restore with
                     settings and LXD's clients use them. Set by the API server, or by whatever recreates a snapshot. Cannot be changed.
                   type: string
+                  x-muster-ref: none
                   maxLength: 1048576
                 replaces:
                   description: >-
                     Renames a snapshot: the name of a Snapshot of the same instance or volume. This one takes over its content and
                     its spec, and that object is deleted in the same write. Has no effect after the creation.
                   type: string
+                  x-muster-ref: { kind: Snapshot }
                   maxLength: 253
                   pattern: ^[a-z0-9][a-z0-9.-]*$
                 stateful:
@@ -272,6 +287,7 @@ spec:
                 description:
                   description: A free-form description.
                   type: string
+                  x-muster-ref: none
                   maxLength: 1024
             status:
               description: What the controllers and the member report.
@@ -288,6 +304,7 @@ spec:
                 member:
                   description: The member that stores the snapshot, together with its disk. Set by the controller.
                   type: string
+                  x-muster-ref: { kind: Member, rename: follow, deletion: warn }
                 takenAt:
                   description: When the snapshot was taken; absent until then. It does not contain later writes.
                   type: string
@@ -314,6 +331,7 @@ spec:
                       items:
                         description: The name of a StorageVolume.
                         type: string
+                        x-muster-ref: { kind: StorageVolume }
                         maxLength: 253
                     volumes:
                       description: The volumes that a restore brings back together with the root disk.
@@ -327,11 +345,13 @@ spec:
                           name:
                             description: The name of the StorageVolume.
                             type: string
+                            x-muster-ref: { kind: StorageVolume }
                             maxLength: 253
                             pattern: ^[a-z0-9][a-z0-9.-]*$
                           snapshot:
                             description: The name of its Snapshot.
                             type: string
+                            x-muster-ref: { kind: Snapshot }
                             maxLength: 253
                             pattern: ^[a-z0-9][a-z0-9.-]*$
                 conditions:

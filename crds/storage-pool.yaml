@@ -175,6 +175,7 @@ spec:
                     space, at least 5 and at most 30 GiB. A larger size grows the file and the pool, even while in use; a pool
                     never shrinks. LXD: size.
                   type: string
+                  x-muster-ref: none
                   maxLength: 32
                   pattern: ^[0-9]+(\.[0-9]+)?([KMGTPE]iB?|[kKMGTPE]B?|B)?$
                 volumeSize:
@@ -182,6 +183,7 @@ spec:
                     For lvm, ceph, nfs and zfs.blockMode, where each volume is a block device: the default volume size. Default: 10GiB.
                     Cannot be changed. LXD: volume.size.
                   type: string
+                  x-muster-ref: none
                   maxLength: 32
                   pattern: ^[0-9]+(\.[0-9]+)?([KMGTPE]iB?|[kKMGTPE]B?|B)?$
                 rsyncKiBPerSecond:
@@ -235,12 +237,14 @@ spec:
                       description: >-
                         The name of the thin pool in the volume group. Default: muster. LXD: lvm.thinpool_name.
                       type: string
+                      x-muster-ref: none
                       maxLength: 64
                       pattern: ^[A-Za-z0-9][A-Za-z0-9_.-]*$
                     metadataSize:
                       description: >-
                         The metadata size of a new thin pool. Default: chosen by LVM. LXD: lvm.thinpool_metadata_size.
                       type: string
+                      x-muster-ref: none
                       maxLength: 32
                       pattern: ^[0-9]+(\.[0-9]+)?([KMGTPE]iB?|[kKMGTPE]B?|B)?$
                 zfs:
@@ -252,6 +256,7 @@ spec:
                       description: >-
                         The name of a new zpool. Default: muster- followed by the name of this object. LXD: zfs.pool_name.
                       type: string
+                      x-muster-ref: none
                       maxLength: 64
                       pattern: ^[A-Za-z][A-Za-z0-9_.-]*$
                     blockMode:
@@ -279,12 +284,14 @@ spec:
                       description: >-
                         The Ceph configuration file on each member. Default: /etc/ceph/ceph.conf. LXD: ceph.cluster_name.
                       type: string
+                      x-muster-ref: none
                       maxLength: 1024
                       pattern: ^(/[A-Za-z0-9_][A-Za-z0-9_.-]*)+$
                     user:
                       description: >-
                         The Ceph user whose keyring each member has. Default: admin. LXD: ceph.user.name.
                       type: string
+                      x-muster-ref: none
                       maxLength: 64
                       pattern: ^[A-Za-z0-9][A-Za-z0-9_.-]*$
                     osdPool:
@@ -292,6 +299,7 @@ spec:
                         The OSD pool to create, or with takeOver to reuse. Default: the name of this object. LXD:
                         ceph.osd.pool_name.
                       type: string
+                      x-muster-ref: none
                       maxLength: 64
                       pattern: ^[A-Za-z0-9][A-Za-z0-9_.-]*$
                     placementGroups:
@@ -310,6 +318,7 @@ spec:
                       description: >-
                         An existing OSD pool for the data, which may be erasure-coded. LXD: ceph.osd.data_pool_name.
                       type: string
+                      x-muster-ref: none
                       maxLength: 64
                       pattern: ^[A-Za-z0-9][A-Za-z0-9_.-]*$
                     client:
@@ -332,18 +341,21 @@ spec:
                       description: >-
                         The Ceph configuration file on each member. Default: /etc/ceph/ceph.conf. LXD: cephfs.cluster_name.
                       type: string
+                      x-muster-ref: none
                       maxLength: 1024
                       pattern: ^(/[A-Za-z0-9_][A-Za-z0-9_.-]*)+$
                     user:
                       description: >-
                         The Ceph user whose keyring each member has. Default: admin. LXD: cephfs.user.name.
                       type: string
+                      x-muster-ref: none
                       maxLength: 64
                       pattern: ^[A-Za-z0-9][A-Za-z0-9_.-]*$
                     fileSystem:
                       description: >-
                         An existing CephFS. Default: Ceph's default file system. LXD: the first part of cephfs.path.
                       type: string
+                      x-muster-ref: none
                       maxLength: 64
                       pattern: ^[A-Za-z0-9][A-Za-z0-9_.-]*$
                     path:
@@ -351,6 +363,7 @@ spec:
                         An empty or new directory in the file system, whose parent exists. Default: / followed by the name of this
                         object. LXD: the rest of cephfs.path.
                       type: string
+                      x-muster-ref: none
                       maxLength: 1024
                       pattern: ^(/[A-Za-z0-9_][A-Za-z0-9_.-]*)+$
                 nfs:
@@ -361,6 +374,7 @@ spec:
                     server:
                       description: The host name or IP address of a server with NFS 4.1 or later.
                       type: string
+                      x-muster-ref: none
                       maxLength: 253
                       pattern: ^([A-Za-z0-9][A-Za-z0-9_.-]*|[0-9A-Fa-f]*:[0-9A-Fa-f:.]+)$
                     path:
@@ -368,6 +382,7 @@ spec:
                         The export, or an existing directory in it. The pool is a new subdirectory, and other content is never
                         changed.
                       type: string
+                      x-muster-ref: none
                       maxLength: 1024
                       pattern: ^(/|(/[A-Za-z0-9_][A-Za-z0-9_.@+-]*)+)$
                     mountOptions:
@@ -380,6 +395,7 @@ spec:
                       items:
                         description: One option.
                         type: string
+                        x-muster-ref: none
                         maxLength: 32
                         x-kubernetes-validations:
                           - rule: self.matches('^(vers=4[.][12]|(port|nconnect|rsize|wsize|timeo|retrans)=[1-9][0-9]{0,6}|noresvport)$')
@@ -389,6 +405,7 @@ spec:
                 description:
                   description: A free-form description.
                   type: string
+                  x-muster-ref: none
                   maxLength: 1024
                 config:
                   description: Free-form keys for your own use; each starts with "user.".
@@ -398,6 +415,7 @@ spec:
                   additionalProperties:
                     description: The value of the key.
                     type: string
+                    x-muster-ref: none
                     maxLength: 65536
                 waitsForEntries:
                   description: >-
@@ -418,6 +436,7 @@ spec:
                       name:
                         description: The name of the Member.
                         type: string
+                        x-muster-ref: { kind: Member, rename: follow }
                         minLength: 1
                         maxLength: 253
                       source:
@@ -428,6 +447,7 @@ spec:
                           or with takeOver the name of a volume group or dataset. It cannot be changed once the pool exists on the
                           member. LXD: source.
                         type: string
+                        x-muster-ref: none
                         minLength: 1
                         maxLength: 4096
                         pattern: ^(/|[A-Za-z0-9][A-Za-z0-9_./-]*$)
@@ -447,6 +467,7 @@ spec:
                   description: >-
                     For a shared pool: the member that creates, cleans up and deletes it. Set by the controller.
                   type: string
+                  x-muster-ref: { kind: Member, rename: follow }
                 made:
                   description: Internal. Whether a shared pool has been created. From then on, no member recreates it.
                   type: boolean
@@ -463,6 +484,7 @@ spec:
                       name:
                         description: The name of the Member.
                         type: string
+                        x-muster-ref: { kind: Member, rename: follow }
                       state:
                         description: >-
                           Pending: being created. Created: usable. Errored: creation failed, and will be retried. Unavailable: the
@@ -477,9 +499,11 @@ spec:
                       message:
                         description: What went wrong, or what the member is waiting for.
                         type: string
+                        x-muster-ref: none
                       source:
                         description: The actual source.
                         type: string
+                        x-muster-ref: none
                       totalBytes:
                         description: The size of the underlying storage, in bytes.
                         type: integer
@@ -498,6 +522,7 @@ spec:
                       scrub:
                         description: The result of the last scrub, as the driver's tools report it.
                         type: string
+                        x-muster-ref: none
                       warnings:
                         description: >-
                           Problems that need an operator, the most severe first. The pool is still used, and its Healthy condition
@@ -518,6 +543,7 @@ spec:
                             message:
                               description: What is wrong, and how to fix it.
                               type: string
+                              x-muster-ref: none
                 conditions:
                   description: >-
                     Ready is True when every online member reports Created. InUse is True while an instance or a profile refers to

@@ -96,6 +96,7 @@ spec:
                 pool:
                   description: The volume's StoragePool. Cannot be changed.
                   type: string
+                  x-muster-ref: { kind: StoragePool, deletion: block }
                   minLength: 1
                   maxLength: 253
                   x-kubernetes-validations:
@@ -107,6 +108,7 @@ spec:
                     instance that uses it. Changing it moves the volume with its snapshots, once no instance uses it. The volume
                     also moves with an instance that is its only user. LXD: --target.
                   type: string
+                  x-muster-ref: { kind: Member, rename: follow, deletion: warn }
                   minLength: 1
                   maxLength: 253
                 volumeName:
@@ -114,6 +116,7 @@ spec:
                     The volume's name in its pool on its member, and in "muster storage volume". Volumes on different members or
                     in different pools may have the same one. Default: the name of the object, which is what devices refer to.
                   type: string
+                  x-muster-ref: none
                   maxLength: 63
                   pattern: ^[a-z]([a-z0-9-]*[a-z0-9])?$
                 contentType:
@@ -132,6 +135,7 @@ spec:
                     The size limit, such as 20GiB, on btrfs or with project quotas. It can be changed while the volume is in use.
                     Default: unlimited. A block volume requires a size in any pool, and can only grow. LXD: size.
                   type: string
+                  x-muster-ref: none
                   maxLength: 32
                   pattern: ^[0-9]+(\.[0-9]+)?([KMGTPE]iB?|[kKMGTPE]B?|B)?$
                 from:
@@ -152,6 +156,7 @@ spec:
                     name:
                       description: Its name.
                       type: string
+                      x-muster-ref: { kind: [Snapshot, Image], form: withKind }
                       minLength: 1
                       maxLength: 253
                 hold:
@@ -159,6 +164,7 @@ spec:
                     Internal. Set by a Transfer or by "muster adopt": no instance may run with the volume while its files are
                     transferred to or from another cluster.
                   type: string
+                  x-muster-ref: none
                   minLength: 1
                   maxLength: 64
                 restore:
@@ -172,11 +178,13 @@ spec:
                     snapshot:
                       description: The name of the Snapshot, in the same namespace.
                       type: string
+                      x-muster-ref: { kind: Snapshot }
                       minLength: 1
                       maxLength: 253
                     request:
                       description: Any string, such as the time. A new value restores the same snapshot again.
                       type: string
+                      x-muster-ref: none
                       maxLength: 64
                 snapshots:
                   description: Scheduled snapshots, which are taken whether or not the volume is in use.
@@ -188,12 +196,14 @@ spec:
                         @hourly, @daily, @midnight, @weekly, @monthly, @annually, @yearly; separate several with ", ". LXD:
                         snapshots.schedule.
                       type: string
+                      x-muster-ref: none
                       maxLength: 256
                     expiry:
                       description: >-
                         How long each snapshot is kept, such as "7d" or "1w 12H"; the units are S, M, H, d, w, m, y. Default:
                         forever. LXD: snapshots.expiry.
                       type: string
+                      x-muster-ref: none
                       maxLength: 64
                       pattern: ^([0-9]{1,9}[SMHdwmy]( +|$))*$
                 config:
@@ -204,10 +214,12 @@ spec:
                   additionalProperties:
                     description: The value of the key.
                     type: string
+                    x-muster-ref: none
                     maxLength: 65536
                 description:
                   description: A free-form description.
                   type: string
+                  x-muster-ref: none
                   maxLength: 1024
             status:
               description: What the controllers and the member report.
@@ -224,6 +236,7 @@ spec:
                 member:
                   description: The member that has it. Set by the controller.
                   type: string
+                  x-muster-ref: { kind: Member, rename: follow, deletion: warn }
                 scope:
                   description: >-
                     Cluster: the volume is on CephFS, so instances on all members can use it at the same time, and its member only
@@ -243,9 +256,11 @@ spec:
                       description: >-
                         The name of that Instance, if any. No other instance can start to use the volume during the move.
                       type: string
+                      x-muster-ref: { kind: Instance }
                     to:
                       description: The target member.
                       type: string
+                      x-muster-ref: { kind: Member, rename: follow }
                     phase:
                       description: >-
                         For a move without an instance. Stopping: the source ends all work on the volume. Copying and Copied: the
@@ -255,14 +270,17 @@ spec:
                     attempt:
                       description: Internal. For a move without an instance. Distinguishes this move from an earlier one.
                       type: string
+                      x-muster-ref: none
                     message:
                       description: Why it failed.
                       type: string
+                      x-muster-ref: none
                 requestedMember:
                   description: >-
                     Internal. The last spec.member that was applied. Only a different value moves the volume. Before the volume is
                     placed, the member that a BackupRestore has chosen for it.
                   type: string
+                  x-muster-ref: { kind: Member, rename: follow }
                 formerMembers:
                   description: >-
                     Internal. In a shared pool: the members that may still have the volume attached, until its current member has
@@ -272,6 +290,7 @@ spec:
                   items:
                     description: The name of a Member.
                     type: string
+                    x-muster-ref: { kind: Member, rename: follow }
                 healed:
                   description: The last time that the volume was restored from its instance's standby copy.
                   type: object
@@ -282,6 +301,7 @@ spec:
                         The name of that Instance. The failed member keeps the volume's files for as long as that instance's
                         stray.
                       type: string
+                      x-muster-ref: { kind: Instance }
                     serial:
                       description: The sequence number of the copy.
                       type: integer
@@ -312,22 +332,26 @@ spec:
                       description: >-
                         The spec.group of the item that the former disk becomes.
                       type: string
+                      x-muster-ref: none
                       maxLength: 64
                     disk:
                       description: >-
                         The name of the item's disk in its pool.
                       type: string
+                      x-muster-ref: none
                       maxLength: 400
                       pattern: ^[a-z0-9][a-z0-9._-]*$
                     pool:
                       description: >-
                         That pool.
                       type: string
+                      x-muster-ref: { kind: StoragePool }
                       maxLength: 253
                     member:
                       description: >-
                         The Member that has it. Absent in a shared pool.
                       type: string
+                      x-muster-ref: { kind: Member, rename: follow }
                       maxLength: 253
                     sizeBytes:
                       description: >-
@@ -338,16 +362,19 @@ spec:
                       description: >-
                         The Member that has the former disk, if that is another one.
                       type: string
+                      x-muster-ref: { kind: Member, rename: follow }
                       maxLength: 253
                     by:
                       description: >-
                         The user who requested it.
                       type: string
+                      x-muster-ref: none
                       maxLength: 1024
                     formerImageDigest:
                       description: >-
                         The status.imageDigest of the former disk.
                       type: string
+                      x-muster-ref: none
                       maxLength: 128
                     formerSince:
                       description: >-
@@ -374,6 +401,7 @@ spec:
                     Identifies the current content of the volume. It changes with each restore. An Operation that
                     erases the disk must name it.
                   type: string
+                  x-muster-ref: none
                 operation:
                   description: Internal. The Operation that the member has to carry out now. The member sets phase.
                   type: object
@@ -382,9 +410,11 @@ spec:
                     name:
                       description: Its name.
                       type: string
+                      x-muster-ref: { kind: Operation }
                     uid:
                       description: Its uid.
                       type: string
+                      x-muster-ref: none
                     action:
                       description: Its action.
                       type: string
@@ -392,9 +422,11 @@ spec:
                     diskID:
                       description: The disk to replace.
                       type: string
+                      x-muster-ref: none
                     snapshot:
                       description: The snapshot to restore.
                       type: string
+                      x-muster-ref: { kind: Snapshot }
                     phase:
                       description: The progress of a disk replacement. The member reports Started before it changes anything.
                       type: string
@@ -408,6 +440,7 @@ spec:
                   items:
                     description: One hash.
                     type: string
+                    x-muster-ref: none
                 restored:
                   description: The value of spec.restore, or else the snapshot and diskID of an Operation, at the last restore.
                   type: object
@@ -416,9 +449,11 @@ spec:
                     snapshot:
                       description: The name of the Snapshot.
                       type: string
+                      x-muster-ref: { kind: Snapshot }
                     request:
                       description: The value of spec.restore.request at that time.
                       type: string
+                      x-muster-ref: none
                 deletion:
                   description: Set by the API server when it is deleted while the cluster has a trash.
                   type: object
@@ -426,6 +461,7 @@ spec:
                     by:
                       description: The user who deleted it.
                       type: string
+                      x-muster-ref: none
                     purge:
                       description: True if its disk skips the trash.
                       type: boolean
@@ -439,14 +475,17 @@ spec:
                     backup:
                       description: The name of the backup, for display.
                       type: string
+                      x-muster-ref: none
                     digest:
                       description: >-
                         The digest of the disk in the backup, which is transferred to the member like the content of an Image.
                       type: string
+                      x-muster-ref: none
                       pattern: ^sha256:[0-9a-f]{64}$
                 path:
                   description: The path of its files on that member. Absent until the volume is created.
                   type: string
+                  x-muster-ref: none
                 conditions:
                   description: >-
                     Placed: it has a member. InUse: an instance refers to it. Ready: it exists and can be used.

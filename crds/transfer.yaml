@@ -113,11 +113,13 @@ spec:
                       description: >-
                         Its name.
                       type: string
+                      x-muster-ref: none
                       maxLength: 63
                       pattern: ^[a-z]([a-z0-9-]*[a-z0-9])?$
                 from:
                   description: The ClusterLink to the cluster that has the original. Requires the permission "use" on that link.
                   type: string
+                  x-muster-ref: { kind: ClusterLink }
                   maxLength: 253
                   pattern: ^[a-z0-9][a-z0-9.-]*$
                 to:
@@ -125,6 +127,7 @@ spec:
                     The ClusterLink to the target cluster, which must also be able to log in here. Requires the permission "use"
                     on that link.
                   type: string
+                  x-muster-ref: { kind: ClusterLink }
                   maxLength: 253
                   pattern: ^[a-z0-9][a-z0-9.-]*$
                 targetNamespace:
@@ -132,6 +135,7 @@ spec:
                     The target namespace in this cluster. Requires permission to create instances, volumes and profiles there.
                     LXD: --target-project.
                   type: string
+                  x-muster-ref: { kind: Namespace }
                   maxLength: 63
                   pattern: ^[a-z0-9]([a-z0-9-]*[a-z0-9])?$
                 mode:
@@ -145,18 +149,21 @@ spec:
                   description: >-
                     The name on the target. Default: the same. Attached volumes keep their names.
                   type: string
+                  x-muster-ref: none
                   maxLength: 63
                   pattern: ^[a-z]([a-z0-9-]*[a-z0-9])?$
                 pool:
                   description: >-
                     The StoragePool for all new disks on the target. Default: the one in the devices and the target's profiles.
                   type: string
+                  x-muster-ref: none
                   minLength: 1
                   maxLength: 253
                 member:
                   description: >-
                     The target Member. Default: chosen by the scheduler.
                   type: string
+                  x-muster-ref: none
                   minLength: 1
                   maxLength: 253
                 live:
@@ -176,10 +183,12 @@ spec:
                   items:
                     description: The name of a StorageVolume.
                     type: string
+                    x-muster-ref: none
                     maxLength: 253
                 request:
                   description: Any string, such as the time. A new value repeats a finished transfer.
                   type: string
+                  x-muster-ref: none
                   maxLength: 64
             status:
               description: What the controller reports.
@@ -197,6 +206,7 @@ spec:
                   description: >-
                     The user who last changed the spec. The audit log has its deletions in this cluster under that user.
                   type: string
+                  x-muster-ref: none
                 phase:
                   description: >-
                     Pending: being validated. Preparing: objects are created on the target. Copying: disks are fetched alongside
@@ -221,9 +231,11 @@ spec:
                 request:
                   description: The spec.request that the phase refers to.
                   type: string
+                  x-muster-ref: none
                 run:
                   description: Internal. Identifies the objects that this run created, on both sides.
                   type: string
+                  x-muster-ref: none
                 final:
                   description: Internal. Whether the original is stopped for this pass, so that the copy is complete.
                   type: boolean
@@ -246,20 +258,24 @@ spec:
                         description: >-
                           Its name.
                         type: string
+                        x-muster-ref: none
                         maxLength: 63
                       uid:
                         description: >-
                           Its uid.
                         type: string
+                        x-muster-ref: none
                         maxLength: 64
                 targetSince:
                   description: >-
                     Internal. For a replica: since when the target namespace has been a standby.
                   type: string
+                  x-muster-ref: none
                   maxLength: 64
                 sourceSince:
                   description: Internal. The same for the source namespace, if that is also a standby.
                   type: string
+                  x-muster-ref: none
                   maxLength: 64
                 passAt:
                   description: Internal. When the current pass requested its snapshots, by this cluster's clock.
@@ -282,6 +298,7 @@ spec:
                       items:
                         description: The name of a StorageVolume.
                         type: string
+                        x-muster-ref: { kind: StorageVolume }
                         maxLength: 253
                 copiedAt:
                   description: The point in time of the last complete copy, which contains all earlier writes.
@@ -290,6 +307,7 @@ spec:
                 failure:
                   description: Why the transfer failed.
                   type: string
+                  x-muster-ref: none
                 conditions:
                   description: Ready is True once the transfer is complete; until then, its message shows the progress.
                   type: array

@@ -67,7 +67,6 @@ spec:
                     self.expiresAt == oldSelf.expiresAt &&
                     self.pool == oldSelf.pool &&
                     self.disk == oldSelf.disk &&
-                    self.manifest == oldSelf.manifest &&
                     self.?erasedBy == oldSelf.?erasedBy &&
                     self.?inUseSince == oldSelf.?inUseSince &&
                     self.?group == oldSelf.?group &&
@@ -91,11 +90,13 @@ spec:
                       description: >-
                         Its namespace.
                       type: string
+                      x-muster-ref: { kind: Namespace }
                       maxLength: 63
                     name:
                       description: >-
                         Its name.
                       type: string
+                      x-muster-ref: { kind: [Instance, StorageVolume], form: withKind }
                       maxLength: 253
                 reason:
                   description: >-
@@ -110,6 +111,7 @@ spec:
                   description: >-
                     The user whose request erased it, if that is known.
                   type: string
+                  x-muster-ref: none
                   maxLength: 1024
                 erasedAt:
                   description: >-
@@ -130,21 +132,25 @@ spec:
                   description: >-
                     The same for the disks of an instance and its volumes that were replaced together.
                   type: string
+                  x-muster-ref: none
                   maxLength: 300
                 pool:
                   description: >-
                     The StoragePool that has the disk.
                   type: string
+                  x-muster-ref: { kind: StoragePool }
                   maxLength: 253
                 member:
                   description: >-
                     The Member that has the disk. Absent in a shared pool.
                   type: string
+                  x-muster-ref: { kind: Member, rename: follow }
                   maxLength: 253
                 disk:
                   description: >-
                     Internal. The name of the disk in its pool.
                   type: string
+                  x-muster-ref: none
                   maxLength: 400
                   pattern: ^[a-z0-9][a-z0-9._-]*$
                 sizeBytes:
@@ -156,6 +162,7 @@ spec:
                   description: >-
                     The metadata and spec of the instance or volume, as JSON.
                   type: string
+                  x-muster-ref: { embeds: Object }
                   maxLength: 1048576
                 snapshots:
                   description: The snapshots that are kept with the disk.
@@ -170,6 +177,7 @@ spec:
                         description: >-
                           Its name, without that of the instance or volume.
                         type: string
+                        x-muster-ref: none
                         maxLength: 253
                       takenAt:
                         description: >-
@@ -191,10 +199,12 @@ spec:
                         description: >-
                           Its description, shortened to 256 characters.
                         type: string
+                        x-muster-ref: none
                         maxLength: 256
                       settings:
                         description: Its spec.settings. Older snapshots lose theirs if all together exceed 256 KiB.
                         type: string
+                        x-muster-ref: none
                         maxLength: 262144
                       capture:
                         description: Its status.capture.
@@ -213,6 +223,7 @@ spec:
                             items:
                               description: The name of a StorageVolume.
                               type: string
+                              x-muster-ref: { kind: StorageVolume }
                               maxLength: 253
                           volumes:
                             description: The volumes that a restore brings back together with the root disk.
@@ -226,22 +237,26 @@ spec:
                                 name:
                                   description: The name of the StorageVolume.
                                   type: string
+                                  x-muster-ref: { kind: StorageVolume }
                                   maxLength: 253
                                   pattern: ^[a-z0-9][a-z0-9.-]*$
                                 snapshot:
                                   description: The name of its Snapshot.
                                   type: string
+                                  x-muster-ref: { kind: Snapshot }
                                   maxLength: 253
                                   pattern: ^[a-z0-9][a-z0-9.-]*$
                       storedName:
                         description: >-
                           Internal. The name of the Snapshot that took it.
                         type: string
+                        x-muster-ref: none
                         maxLength: 253
                       storedUID:
                         description: >-
                           Internal. The uid of that Snapshot.
                         type: string
+                        x-muster-ref: none
                         maxLength: 64
             status:
               description: What its member reports.
@@ -259,6 +274,7 @@ spec:
                   description: >-
                     Internal. The name of the disk in its pool, once a restore has renamed it.
                   type: string
+                  x-muster-ref: none
                   maxLength: 400
                   pattern: ^[a-z0-9][a-z0-9._-]*$
                 usedBytes:
@@ -272,6 +288,7 @@ spec:
                   description: >-
                     Internal. While the BackupRestore of this name runs, the item is neither erased nor restored by another.
                   type: string
+                  x-muster-ref: { kind: BackupRestore }
                   maxLength: 253
                 spaceNeeded:
                   description: Internal. A restore needs its space, so its member drops it, and keeps this object until the space is free.
@@ -280,6 +297,7 @@ spec:
                   description: >-
                     Internal. The name that a restore has requested for the disk.
                   type: string
+                  x-muster-ref: none
                   maxLength: 400
                   pattern: ^[a-z0-9][a-z0-9._-]*$
                 conditions:

@@ -3,19 +3,40 @@ import { join } from 'node:path';
 
 import { buildCommandPages } from './generate/build-command-pages.ts';
 import { buildKindPages } from './generate/build-kind-pages.ts';
+import { buildMarksModule, buildMarksPage, parseMarks } from './generate/build-marks.ts';
 import { buildModules, findStaleModules, readKinds } from './generate/build-modules.ts';
+import { buildProfile } from './generate/build-profile.ts';
+import { buildReferencesModule } from './generate/build-references-module.ts';
 import { buildSchemas } from './generate/build-schemas.ts';
 import { root } from './root.ts';
 
+const isChecking = process.argv.includes('--check');
+const keep = isChecking ? check : write;
+const read = (file: string): Promise<string> => readFile(join(root, file), 'utf8');
+await keepPart('crds/profile.yaml', async (text) => buildProfile(await read('crds/instance.yaml'), text));
 const kinds = await readKinds(join(root, 'crds'));
-const keep = process.argv.includes('--check') ? check : write;
-await keep('src/api/generated', await buildModules(kinds));
+const marks = parseMarks(await read('src/api/marks/marks.yaml'));
+const modules = await buildModules(kinds);
+modules.set('marks.ts', buildMarksModule(marks));
+modules.set('references.ts', buildReferencesModule(kinds));
+await keep('src/api/generated', modules);
+await keepPart('docs/reference/labels-and-annotations.md', (text) => buildMarksPage(marks, text));
 await keep('clients/schemas', buildSchemas(kinds));
 await keep('docs/reference/kinds', buildKindPages(kinds));
 // Not before: the programs import what was just written.
 const muster = await import('../src/cli/program/build-program.ts');
 const musterd = await import('../src/daemon/build-program.ts');
 await keep('docs/reference/commands', buildCommandPages(muster.buildProgram(), musterd.buildProgram()));
+
+/** For a file of which only a part is generated. */
+async function keepPart(file: string, update: (text: string) => Promise<string>): Promise<void> {
+  const before = await read(file);
+  const after = await update(before);
+  if (after === before) return;
+  if (!isChecking) return writeFile(join(root, file), after);
+  console.error(`${file} is stale; run \`npm run generate\` and commit the result`);
+  process.exitCode = 1;
+}
 
 async function write(name: string, files: ReadonlyMap<string, string>): Promise<void> {
   const directory = join(root, name);

@@ -14,6 +14,8 @@ export interface Schema {
   not?: object;
   tsType?: string;
   default?: unknown;
+  format?: string;
+  'x-muster-ref'?: unknown;
   'x-kubernetes-preserve-unknown-fields'?: boolean;
   'x-kubernetes-int-or-string'?: boolean;
 }

@@ -5,6 +5,7 @@ import { findDueMs, parseSchedule } from '../api/formats/schedule.ts';
 import { formatTimestamp } from '../api/formats/timestamp.ts';
 import type { BackupSchedule, BackupScheduleStatus } from '../api/generated/backup-schedule.ts';
 import { readyCondition, reportCondition } from '../api/report-condition.ts';
+import { withoutTenantText } from '../api/tenant-text.ts';
 import { listMissing, type BackupLabel } from './backup-index.ts';
 import type { TakenBackup } from './take-backup.ts';
 
@@ -74,7 +75,7 @@ export function reportRun(
       ...(addedBytes !== undefined && { addedBytes }),
     };
   } else {
-    const message = `${missing.length} missing, starting with ${missing[0] ?? ''}; it contains ${held}`;
+    const message = `${missing.length} missing, starting with ${withoutTenantText(missing[0] ?? '')}; it contains ${held}`;
     status.lastRun = { ...endRun(running, 'Partial', message, nowMs), missing: missing.slice(0, maxNamed) };
   }
   return complete(stored, status, nowMs);

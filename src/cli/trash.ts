@@ -5,6 +5,7 @@ import { humanizeBytes } from '../api/formats/quantity.ts';
 import type { Operation, OperationSpec } from '../api/generated/operation.ts';
 import { operations, trashItems } from '../api/generated/resources.ts';
 import type { TrashItem } from '../api/generated/trash-item.ts';
+import { identityOf, findByIdentity, relateRecord } from '../api/identity.ts';
 import { systemNamespace } from '../api/names.ts';
 import { buildBackupOperation } from '../api/operation.ts';
 import { nameSource, snapshotSources } from '../api/storage/snapshot-source.ts';
@@ -15,6 +16,7 @@ import {
   isStrayItem,
   readUseMs,
   swapGroupPrefix,
+  readManifest,
 } from '../api/storage/trash.ts';
 import { plainLine } from '../base/plain-line.ts';
 import { UsageError } from '../base/usage-error.ts';
@@ -24,6 +26,7 @@ import { requireNamespace } from './instance/shared/require-existing.ts';
 import { type OutputFlags, longestMs } from './program/flags.ts';
 import { confirm } from './shared/ask.ts';
 import type { ClusterConnection } from './shared/cluster-connection.ts';
+import { listPresent } from './shared/list-present.ts';
 import { formatObjects, type Column } from './shared/output.ts';
 import { followOperation } from './shared/run-operation.ts';
 
@@ -82,7 +85,7 @@ export async function restoreTrash(
     return;
   }
   const of = { kind: spec.of.kind, name: spec.of.name };
-  const target = { ...of, name: as ?? of.name };
+  const target = { ...of, name: as ?? flags.instance ?? (await findPresentName(connection, item, flags)) };
   const existing = await clusterApi.get<Target>(
     snapshotSources[of.kind],
     { namespace, name: target.name },
@@ -97,7 +100,12 @@ export async function restoreTrash(
     ...(of.kind === 'Instance' && { withVolumes: !keepVolumes }),
     ...(metadata.namespace !== namespace && { namespace: systemNamespace }),
   };
-  const request = { of, trashItem, to: as === undefined ? undefined : { name: as }, overwrite };
+  const request = {
+    of,
+    trashItem,
+    to: as === undefined && target.name === of.name ? undefined : { name: target.name },
+    overwrite,
+  };
   const create = (wanted: typeof request): Promise<Operation> =>
     clusterApi.create(operations, buildBackupOperation(namespace, wanted, existing) as Operation, signal); // the server generates its name
   const created = await create(request).catch((error: unknown) => {
@@ -109,6 +117,16 @@ export async function restoreTrash(
   const notes = await followOperation(connection, created, {});
   if (notes !== '') console.error(`Note: ${plainLine(notes)}`);
   console.log(`${nameSource(target)} restored`);
+}
+
+/** An item overwrites its own instance, which may have been renamed since, and not another that has taken the name. */
+async function findPresentName(
+  connection: ClusterConnection,
+  item: TrashItem,
+  { overwrite }: RestoreFlags,
+): Promise<string> {
+  const present = overwrite === true ? await listPresent(connection, item.spec.of) : [];
+  return findByIdentity(present, identityOf(readManifest(item).metadata))?.metadata.name ?? item.spec.of.name;
 }
 
 /** A script for release 0.4.0 overwrites the instance and then its volume, which must not swap the volume back. */
@@ -171,10 +189,12 @@ async function chooseItem(
       instance === undefined
         ? ({ kind: 'StorageVolume', name: volume ?? '' } as const)
         : ({ kind: 'Instance', name: instance } as const);
-    return (
-      own.find(({ spec: { of } }) => of.kind === wanted.kind && of.name === wanted.name) ??
-      refuse(connection, `no disk of ${nameSource(wanted)}`)
-    );
+    const present = await listPresent(connection, wanted);
+    const isRelated = (item: TrashItem): boolean => {
+      const record = { name: item.spec.of.name, identity: identityOf(readManifest(item).metadata) };
+      return item.spec.of.kind === wanted.kind && relateRecord(record, wanted.name, present) !== undefined;
+    };
+    return own.find(isRelated) ?? refuse(connection, `no disk of ${nameSource(wanted)}`);
   }
   const isNamed = ({ metadata }: TrashItem): boolean => metadata.name === word;
   const found =

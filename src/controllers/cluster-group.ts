@@ -5,7 +5,6 @@ import { keyOf } from '../api/resource.ts';
 import { inUse, protection, type InUseDeps } from '../reconcilers/in-use.ts';
 import { isOtherSpec } from '../runtime/what-changed.ts';
 import { createController, type Controller, type ControllerTools } from './controller.ts';
-import { nameInstance } from './views/references.ts';
 import { onChange, onReference } from './views/wakers.ts';
 import type { World } from './views/world.ts';
 
@@ -21,7 +20,7 @@ export function createClusterGroupController(world: World, tools: ControllerTool
   const depsFor = (group: ClusterGroup): InUseDeps => ({
     listUsers: () => [
       ...membersOf(group),
-      ...references.instancesOf(resource, group.metadata).map(nameInstance),
+      ...references.listUsingInstances(resource, group.metadata),
       ...restrictions
         .list()
         .filter(({ spec }) => spec.clusterGroups?.includes(group.metadata.name) === true)

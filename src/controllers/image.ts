@@ -13,7 +13,6 @@ import { inUse, protection, type InUseDeps } from '../reconcilers/in-use.ts';
 import { periodicKeys, relatedKeys } from '../runtime/key-stream.ts';
 import { createController, type Controller, type ControllerTools } from './controller.ts';
 import { partHolders } from './views/part-holders.ts';
-import { nameInstance } from './views/references.ts';
 import { onAvailability, onChange, onReference } from './views/wakers.ts';
 import type { World } from './views/world.ts';
 
@@ -49,7 +48,7 @@ export function createImageController(world: World, tools: ControllerTools): Con
       [...references.instancesOf(resource, image.metadata), ...listAwaiting(image)].flatMap(({ status }) =>
         status?.member === undefined ? [] : [status.member],
       ),
-    listUsers: () => references.instancesOf(resource, image.metadata).map(nameInstance),
+    listUsers: () => references.listUsingInstances(resource, image.metadata),
     listHolders: () => partHolders(image.status?.members, listOnlineMembers()),
   });
   return createController<Image, ImageDeps>(

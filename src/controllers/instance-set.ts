@@ -78,6 +78,15 @@ export function createInstanceSetController(
       depsFor,
       alsoOn: [
         on(informers.instances, (one) => keyOfSet(one) ?? keyInLabel(one, instanceSetLabel)),
+        // Every set of the namespace, because a volume that a user or a restore has created lacks the label.
+        relatedKeys(informers.storageVolumes, ({ before, after }) =>
+          after === undefined
+            ? informers.instanceSets
+                .list()
+                .filter(({ metadata }) => metadata.namespace === before?.metadata.namespace)
+                .map(keyOf)
+            : [],
+        ),
         on(informers.snapshots, (one) => keyInLabel(one, rolloutSnapshotLabel)),
         on(informers.operations, (one) => keyInLabel(one, instanceSetLabel)),
       ],

@@ -3,7 +3,6 @@ import { placementGroups as resource } from '../api/generated/resources.ts';
 import { inUse, protection, type InUseDeps } from '../reconcilers/in-use.ts';
 import { usage, type UsageDeps } from '../reconcilers/placementgroup/usage.ts';
 import { createController, type Controller, type ControllerTools } from './controller.ts';
-import { nameInstance } from './views/references.ts';
 import { onReference } from './views/wakers.ts';
 import type { World } from './views/world.ts';
 
@@ -13,7 +12,7 @@ export function createPlacementGroupController(world: World, tools: ControllerTo
   const { informers, references } = world;
   const depsFor = ({ metadata }: PlacementGroup): PlacementGroupDeps => ({
     listInstances: () => references.instancesOf(resource, metadata),
-    listUsers: () => references.instancesOf(resource, metadata).map(nameInstance),
+    listUsers: () => references.listUsingInstances(resource, metadata),
     listHolders: () => [],
   });
   return createController<PlacementGroup, PlacementGroupDeps>(

@@ -1,16 +1,13 @@
-import { isApiError, ignoreReasons } from '../api/api-error.ts';
+import { isApiError } from '../api/api-error.ts';
 import type { Instance } from '../api/generated/instance.ts';
-import { instances as resource, networkForwards, snapshots } from '../api/generated/resources.ts';
+import { instances as resource, snapshots } from '../api/generated/resources.ts';
+import { markIdentity } from '../api/identity.ts';
 import { defaultNamespace } from '../api/names.ts';
 import { keyBeside } from '../api/resource.ts';
 import { findSource } from '../api/storage/snapshot-source.ts';
-import {
-  planRename,
-  renameSnapshot,
-  renameTargets,
-  renameDependency,
-} from '../reconcilers/instance/rename.ts';
+import { planRename, renameSnapshot } from '../reconcilers/instance/rename.ts';
 import type { ClusterApi } from '../runtime/cluster-api.ts';
+import { followRename } from '../runtime/follow-rename.ts';
 import { mergeKeys, ownKeys, relatedKeys } from '../runtime/key-stream.ts';
 import { commitDraft } from './commit-draft.ts';
 import type { Controller, ControllerTools } from './controller.ts';
@@ -19,7 +16,7 @@ import type { World } from './views/world.ts';
 
 const recheckMs = 1_000;
 
-/** Makes a rename's changes to the former instance, its snapshots and its forwards. The member renames the disk. */
+/** Makes a rename's changes to the former instance, its snapshots and what refers to it. The member renames the disk. */
 export function createRenameController(
   { informers: { instances } }: World,
   clusterApi: ClusterApi,
@@ -99,16 +96,13 @@ async function finish(
     await clusterApi.create(snapshots, renamed, signal);
     used.add(renamed.metadata.name);
   }
-  for (const stored of (await clusterApi.list(networkForwards, { namespace }, signal)).items) {
-    const draft = renameTargets(stored, metadata.name, heir.name);
-    await commitDraft(clusterApi, { resource: networkForwards, stored, draft }, signal);
-  }
-  for (const stored of (await clusterApi.list(resource, { namespace }, signal)).items) {
-    const draft = renameDependency(stored, metadata.name, heir.name);
-    // A reference that would close a cycle keeps the former name, and must not block the rename.
-    await commitDraft(clusterApi, { resource, stored, draft }, signal).catch(
-      ignoreReasons('Invalid', 'NotFound'),
-    );
-  }
+  const annotations = markIdentity(heir.name, metadata);
+  await clusterApi.mergePatch(resource, heir, { metadata: { uid: heir.uid, annotations } }, {}, signal);
+  // A reference that would close a cycle is refused. It keeps the former name, and must not block the rename.
+  await followRename(
+    clusterApi,
+    { from: { kind: resource.kind, namespace, name: metadata.name }, to: heir.name },
+    signal,
+  );
   await clusterApi.delete(resource, { namespace, name: metadata.name }, { uid, requestedBy }, signal);
 }

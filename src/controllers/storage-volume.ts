@@ -25,7 +25,6 @@ import { createController, type Controller, type ControllerTools } from './contr
 import { listNamesakes } from './views/carried-volumes.ts';
 import { viewMaintenance } from './views/maintenance-view.ts';
 import { findAllowedGroups } from './views/place-finder.ts';
-import { nameInstance } from './views/references.ts';
 import { findSharedPool } from './views/shared-storage.ts';
 import { isBeside, onAvailability, onChange, onReference, onRelief } from './views/wakers.ts';
 import type { World } from './views/world.ts';
@@ -62,7 +61,7 @@ export function createStorageVolumeController(world: World, tools: ControllerToo
     listInstances: () => references.instancesOf(resource, metadata),
     getInstance: (name) => instances.get(formatKey({ ...metadata, name })),
     nowMs: () => clock.now(),
-    listUsers: () => references.instancesOf(resource, metadata).map(nameInstance),
+    listUsers: () => references.listUsingInstances(resource, metadata),
     listHolders: () => [],
   });
   return createController<StorageVolume, StorageVolumeDeps>(

@@ -1,5 +1,6 @@
 import { dirname } from 'node:path';
 import type { StoragePoolSpec } from '../api/generated/storage-pool.ts';
+import { driverHas } from '../api/storage/driver-capabilities.ts';
 import type { LxdPool, Translation } from './lxd-objects.ts';
 import { selectPoolKeys } from './pool-settings.ts';
 import { describe, translateConfig } from './translate-config.ts';
@@ -46,7 +47,7 @@ export function translatePool(
       driver,
       ...describe(pool),
       ...spec,
-      ...(size !== undefined && ['btrfs', 'lvm', 'zfs'].includes(driver) && { size }),
+      ...(size !== undefined && driverHas(driver, 'loopFile') && { size }),
       ...(driver === 'ceph' && { ceph: { ...spec.ceph, osdPool: `muster-${name}` } }),
       ...(driver === 'cephfs' && {
         cephfs: { ...spec.cephfs, ...(fileSystem && { fileSystem }), path: `/muster-${name}` },

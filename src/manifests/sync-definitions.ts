@@ -28,7 +28,9 @@ export async function readCrds(directory: string): Promise<CustomResourceDefinit
   // One file at a time, so that a new leader serves its followers between them.
   for (const name of names) {
     const text = await readFile(path.join(directory, name), 'utf8');
-    definitions.push(load(text) as CustomResourceDefinition); // our own file
+    // `x-muster-ref` is only for the generator.
+    const served = text.replaceAll(/^ *x-muster-ref:\s+(?:none|\{[^}]*\})\n/gm, '');
+    definitions.push(load(served) as CustomResourceDefinition); // our own file
   }
   return definitions;
 }

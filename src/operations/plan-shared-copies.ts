@@ -1,3 +1,4 @@
+import { findCondition } from '../api/conditions.ts';
 import type { Image } from '../api/generated/image.ts';
 import type { Profile } from '../api/generated/profile.ts';
 import { holdersOf } from '../api/image/image-source.ts';
@@ -26,7 +27,8 @@ export function planSharedCopies(
     const stored = names.map((name) => byName.get(name)).find((one) => one && isCopyOf(one, original));
     const name = stored?.metadata.name ?? names.find((one) => !byName.has(one));
     kept.add(stored);
-    if (name === undefined) return [];
+    if (name === undefined || (stored === undefined && isAboutToGo(byName.get(original.metadata.name))))
+      return [];
     const wanted = buildCopy(original, stored ?? { metadata: { namespace, name } });
     return stored !== undefined && mergeDiff(stored, wanted) === undefined ? [] : [{ stored, wanted }];
   });
@@ -34,6 +36,12 @@ export function planSharedCopies(
     (one) => !kept.has(one) && originalOf(one) !== undefined && one.metadata.deletionTimestamp === undefined,
   );
   return [...stale.map((stored) => ({ stored, wanted: release(stored) })), ...changes];
+}
+
+/** A new copy waits for the name of a deleted one that nothing uses, because instances ask for it by that name. */
+function isAboutToGo(one: Shared | undefined): boolean {
+  const { reason = '' } = findCondition(one?.status, 'InUse') ?? {};
+  return one?.metadata.deletionTimestamp !== undefined && !['DeletionBlocked', 'Referenced'].includes(reason);
 }
 
 /**

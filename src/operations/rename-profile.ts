@@ -1,12 +1,12 @@
 import { isDeepStrictEqual } from 'node:util';
 import { instanceProfiles } from '../api/defaults.ts';
 import type { InstanceSpec } from '../api/generated/instance.ts';
+import { markRules } from '../api/generated/marks.ts';
 import { instances, instanceSets, profiles } from '../api/generated/resources.ts';
 import type { Profile } from '../api/generated/profile.ts';
-import { spellingsAnnotation } from '../api/names.ts';
 import { UsageError } from '../base/usage-error.ts';
 import type { ClusterApi } from '../runtime/cluster-api.ts';
-import { retryOnConflict } from '../runtime/retry-on-conflict.ts';
+import { followRename } from '../runtime/follow-rename.ts';
 
 interface Connection {
   readonly clusterApi: ClusterApi;
@@ -26,7 +26,9 @@ export async function renameProfile(
   const { clusterApi, namespace, signal } = connection;
   const { name: former, labels = {}, annotations: all = {} } = metadata;
   // The other annotations name the manager of the profile under its former name.
-  const annotations = Object.fromEntries(Object.entries(all).filter(([key]) => key === spellingsAnnotation));
+  const annotations = Object.fromEntries(
+    Object.entries(all).filter(([key]) => markRules.get(key)?.restore === 'keep'),
+  );
   await refuseFixedName(connection, former);
   const existing = await clusterApi.get(profiles, { namespace, name }, signal);
   if (existing === undefined)
@@ -41,20 +43,11 @@ export async function renameProfile(
     !isDeepStrictEqual(existing.spec, spec)
   )
     throw new UsageError(`profile "${name}" already exists`);
-  for (const user of (await clusterApi.list(instances, { namespace }, signal)).items) {
-    if (!instanceProfiles(user.spec).includes(former)) continue;
-    // The patch replaces the whole list, so it must not overwrite a concurrent edit.
-    await retryOnConflict(async () => {
-      const current = await clusterApi.get(instances, user.metadata, signal);
-      if (current === undefined) return;
-      const renamed = instanceProfiles(current.spec).map((one) => (one === former ? name : one));
-      const patch = {
-        metadata: { resourceVersion: current.metadata.resourceVersion },
-        spec: { profiles: renamed },
-      };
-      await clusterApi.mergePatch(instances, user.metadata, patch, {}, signal);
-    });
-  }
+  await followRename(clusterApi, { from: { kind, namespace, name: former }, to: name }, signal, {
+    onRefused(object, error) {
+      if (object.kind === instances.kind) throw error;
+    },
+  });
   await clusterApi.delete(profiles, { namespace, name: former }, {}, signal);
 }
 

@@ -8,12 +8,14 @@ import { assumeReady } from './effects/assume-ready.ts';
 import { ControllerForecast } from './effects/controllers.ts';
 import { followDeletions } from './effects/deletions.ts';
 import { listFollowers } from './effects/followers.ts';
+import { followFormerNamespaces } from './effects/former-namespaces.ts';
 import { followForwards } from './effects/forwards.ts';
 import { followHosts } from './effects/hosts.ts';
 import { followProtection, mayWeakenHealing } from './effects/protection.ts';
 import type { SendAsController } from './effects/refused-replicas.ts';
 import { followSets } from './effects/replicas.ts';
 import { followRequests } from './effects/requests.ts';
+import { followStarts } from './effects/starts.ts';
 import { followSubvolumes } from './effects/subvolumes.ts';
 import { followTrashDrops } from './effects/trash.ts';
 import type { Scenario } from './scenario.ts';
@@ -51,6 +53,7 @@ export async function forecastAll(
   await controllers.placeWaiting();
   followTrashDrops(scenario);
   await controllers.followSurvival();
+  followStarts(scenario);
   followForwards(scenario, outages);
 }
 
@@ -77,6 +80,7 @@ export async function forecastDisruptions(
     using controllers = new ControllerForecast(scenario, clock);
     await controllers.followMoves();
   }
+  followStarts(scenario);
   followForwards(scenario, outages);
 }
 
@@ -84,6 +88,7 @@ export async function forecastDisruptions(
 export function forecastRisks(scenario: Scenario, clock: Clock): void {
   followProtection(scenario);
   followSubvolumes(scenario);
+  followFormerNamespaces(scenario);
   if (!mayWeakenHealing(scenario)) return;
   using controllers = new ControllerForecast(scenario, clock);
   controllers.followHealing();

@@ -59,11 +59,12 @@ export async function listWarnings(
   });
 }
 
-function isWarned({ kind }: Affected, { type, cause, network }: Effect): boolean {
+function isWarned({ effects, kind }: Affected, { type, cause, network }: Effect): boolean {
   // A stop that the write itself requests needs no warning.
   if (type === 'Stop') return cause !== undefined || network !== undefined;
-  // An object may refer to one that is written after it. If that is still missing then, the object's status reports it.
-  if (type === 'Blocked') return cause !== undefined || kind === networks.kind;
+  // A new reference to a missing object has its own Warning.
+  if (type === 'Blocked')
+    return cause !== undefined || kind === networks.kind || effects.some((one) => one.type === 'Restart');
   return true;
 }
 

@@ -119,12 +119,8 @@ describe('cluster: a backup captures an instance with its volumes', function () 
   });
 
   for (const [what, before, reason] of [
-    [
-      'fails',
-      'echo no such table >&2; exit 3',
-      /backup\.before of instance on-dir exited with 3: "no such table"$/,
-    ],
-    ['hangs', 'echo locking; sleep 600', /backup\.before of instance on-dir timed out after 2 s: "locking"$/],
+    ['fails', 'echo no such table >&2; exit 3', /backup\.before of instance on-dir exited with 3$/],
+    ['hangs', 'echo locking; sleep 600', /backup\.before of instance on-dir timed out after 2 s$/],
   ] as const) {
     it(`but not if the command before ${what}, and still runs the one after`, async () => {
       await setCommands({
@@ -135,6 +131,9 @@ describe('cluster: a backup captures an instance with its volumes', function () 
       const results = Object.values(await captureInstance(cluster(), 'on-dir'));
       assert.equal(results.length, 2);
       for (const result of results) assert.match(result instanceof Error ? result.message : 'taken', reason);
+      await eventually('its output', 30_000, async () =>
+        assert.match(await listWarnings(), /with 3: .*no such table/),
+      );
       assert.equal(await sh('on-dir', 'cat /root/steps'), 'after\n');
     });
   }

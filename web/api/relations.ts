@@ -3,9 +3,10 @@ import { computed } from '@preact/signals';
 import type { Profile } from '../../src/api/generated/profile.ts';
 import * as kinds from '../../src/api/generated/resources.ts';
 import type { KubernetesObject } from '../../src/api/meta.ts';
+import { listReferringKinds } from '../../src/api/references/find-references.ts';
 import { memoize } from '../../src/base/memoize.ts';
 import { identify, referTo, type AnyResource, type Reference } from '../model/kinds.ts';
-import { listNeeds } from '../model/needs.ts';
+import { listNeeds, isShownNeed } from '../model/needs.ts';
 import { isProblem, standingOf, type Standing } from '../../src/api/standing.ts';
 import { nowMs } from '../model/now.ts';
 import { namespace as chosenNamespace } from './namespace.ts';
@@ -46,22 +47,12 @@ export function findCauses(object: KubernetesObject, seen: readonly string[] = [
 }
 
 const { instances, profiles, storageVolumes } = kinds;
-/** For each kind, the kinds that may depend on it. */
-const userKinds = new Map<string, readonly AnyResource[]>([
-  ['ClusterGroup', [instances]],
-  ['ClusterLink', [kinds.replicators]],
-  ['Image', [instances]],
-  ['ImageRemote', [kinds.images]],
-  ['Instance', [kinds.snapshots]],
-  ['InstanceSet', [instances]],
-  ['Member', [instances, storageVolumes]],
-  ['Network', [profiles, instances, kinds.networkForwards]],
-  ['NetworkACL', [profiles, instances]],
-  ['PlacementGroup', [instances]],
-  ['Profile', [instances]],
-  ['StoragePool', [profiles, storageVolumes, instances]],
-  ['StorageVolume', [profiles, instances, kinds.snapshots]],
-]);
+/** For each kind, the kind that it owns. */
+const ownedKinds: Readonly<Record<string, AnyResource>> = {
+  Instance: kinds.snapshots,
+  InstanceSet: instances,
+  StorageVolume: kinds.snapshots,
+};
 
 // Memoized, because it is slow for ten thousand instances. A result is valid until its instance or a profile changes.
 const needIds = computed(() => {
@@ -74,7 +65,8 @@ export function listUsers(reference: Reference): readonly Reference[] {
   const [id, idsOf] = [identify(reference), needIds.value];
   const widestFor = (resource: AnyResource): string | undefined =>
     may({ verb: 'list', resource }) === false ? chosenNamespace.value : undefined;
-  return (userKinds.get(reference.resource.kind) ?? []).flatMap((resource) =>
+  const { kind } = reference.resource;
+  return [listReferringKinds(kind, isShownNeed), ownedKinds[kind] ?? []].flat().flatMap((resource) =>
     listObjects(resource, reference.namespace ?? widestFor(resource))
       .items.filter((object) => idsOf(object).includes(id))
       .map((object) => referTo(resource, object)),

@@ -4,6 +4,7 @@ import { useId } from 'preact/hooks';
 import { imageType } from '../../src/api/defaults.ts';
 import { imageRemotes, images, networks, storagePools } from '../../src/api/generated/resources.ts';
 import { machineDefaults } from '../../src/api/instance/machines.ts';
+import { driverHas } from '../../src/api/storage/driver-capabilities.ts';
 import { valueAt } from '../../src/base/json-object.ts';
 import { getObject, listNames, listObjects } from '../api/objects.ts';
 import { suggestRemoteImages } from '../api/remote-images.ts';
@@ -44,7 +45,8 @@ export function InstanceForm({ isNew = false, isTemplate = false, ...form }: Ins
   ];
   const pool = formatValue(valueAt(disk.own ?? disk.inherited, ['disk', 'pool']));
   const { driver, dir } = getObject(storagePools, pool)?.spec ?? {};
-  const needsQuotas = !isVm && driver === 'dir' && dir?.optionalQuotas !== true;
+  const needsQuotas =
+    !isVm && driver !== undefined && !driverHas(driver, 'ownQuotas') && dir?.optionalQuotas !== true;
   return (
     <>
       <Card title={isTemplate ? 'Template' : 'General'}>

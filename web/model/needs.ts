@@ -1,93 +1,55 @@
-import { instanceProfiles } from '../../src/api/defaults.ts';
-import type { Instance, InstanceDevice } from '../../src/api/generated/instance.ts';
+import type { Instance } from '../../src/api/generated/instance.ts';
 import type { Profile } from '../../src/api/generated/profile.ts';
 import * as kinds from '../../src/api/generated/resources.ts';
 import { expandPresent } from '../../src/api/instance/expand-instance.ts';
 import { musterApiVersion, type KubernetesObject } from '../../src/api/meta.ts';
+import { findReferences, resourceOfKind } from '../../src/api/references/find-references.ts';
+import type { ReferenceField } from '../../src/api/references/reference-field.ts';
+import { withInherited } from '../../src/api/references/with-inherited.ts';
 import { isJsonObject, valueAt } from '../../src/base/json-object.ts';
 import { findKnownResource, identify, refer, type AnyResource, type Reference } from './kinds.ts';
 
 type Named = readonly [AnyResource, unknown];
-
-/** By kind: which fields name another object. */
-const namingFields = new Map<string, readonly (readonly [AnyResource, string])[]>([
-  ['CephDisk', [[kinds.members, 'spec.member']]],
-  ['FenceDevice', [[kinds.members, 'spec.member']]],
-  [
-    'Image',
-    [
-      [kinds.imageRemotes, 'spec.source.remote'],
-      [kinds.snapshots, 'spec.source.snapshot'],
-    ],
-  ],
-  [
-    'Instance',
-    [
-      [kinds.members, 'status.member'],
-      [kinds.images, 'spec.image'],
-      [kinds.placementGroups, 'spec.placement.placementGroup'],
-      [kinds.clusterGroups, 'spec.placement.clusterGroup'],
-    ],
-  ],
-  ['Network', [[kinds.networks, 'spec.ovn.uplink']]],
-  ['NetworkForward', [[kinds.networks, 'spec.network']]],
-  ['NetworkPort', [[kinds.networks, 'spec.network']]],
-  ['Replicator', [[kinds.clusterLinks, 'spec.cluster']]],
-  ['Snapshot', [[kinds.members, 'status.member']]],
-  [
-    'StorageVolume',
-    [
-      [kinds.storagePools, 'spec.pool'],
-      [kinds.members, 'status.member'],
-    ],
-  ],
-]);
 
 /** Returns an object's dependencies, including its owners, without duplicates. */
 export function listNeeds(
   object: KubernetesObject,
   getProfile: (name: string) => Profile | undefined,
 ): readonly Reference[] {
-  const { kind, apiVersion, metadata } = object;
+  const { apiVersion, metadata } = object;
   const owners = (metadata.ownerReferences ?? []).flatMap((owner): readonly Named[] => {
     const resource = findKnownResource(owner);
     return resource === undefined ? [] : [[resource, owner.name]];
   });
   const own: readonly Named[] =
-    apiVersion === musterApiVersion
-      ? [
-          ...(namingFields.get(kind) ?? []).map(([to, path]): Named => [
-            to,
-            valueAt(object, path.split('.')),
-          ]),
-          ...(kind === 'Instance' ? listOfInstance(object as Instance, getProfile) : []), // `kind` was checked
-          ...(kind === 'Profile' ? listOfDevices(Object.values((object as Profile).spec.devices ?? {})) : []), // `kind` was checked
-          ...listLateMembers(object),
-        ]
-      : [];
+    apiVersion === musterApiVersion ? [...listDeclared(object, getProfile), ...listLateMembers(object)] : [];
   const references = [...own, ...owners].flatMap(([resource, name]) =>
     typeof name === 'string' && name !== '' ? [refer(resource, name, metadata.namespace)] : [],
   );
   return [...new Map(references.map((one) => [identify(one), one])).values()];
 }
 
-function listOfInstance(
-  instance: Instance,
-  getProfile: (name: string) => Profile | undefined,
-): readonly Named[] {
-  return [
-    ...instanceProfiles(instance.spec).map((name): Named => [kinds.profiles, name]),
-    ...listOfDevices([...expandPresent(instance, getProfile).devices.values()]),
-  ];
+/** Leaves out Secrets and ConfigMaps, which the page does not load for this, and what is not certain to be of one kind. */
+export function isShownNeed({ deletion, kinds: [kind = '', other], namespace }: ReferenceField): boolean {
+  return (
+    deletion !== undefined &&
+    (other ?? namespace) === undefined &&
+    resourceOfKind(kind).apiVersion === musterApiVersion
+  );
 }
 
-function listOfDevices(devices: readonly InstanceDevice[]): readonly Named[] {
-  return devices.flatMap(({ disk, nic }): readonly Named[] => [
-    [kinds.storagePools, disk?.pool],
-    [kinds.storageVolumes, disk?.volume],
-    [kinds.networks, nic?.network],
-    ...(nic?.acls ?? []).map((name): Named => [kinds.networkACLs, name]),
-  ]);
+function listDeclared(
+  object: KubernetesObject,
+  getProfile: (name: string) => Profile | undefined,
+): readonly Named[] {
+  const instance = object.kind === 'Instance' ? (object as Instance) : undefined; // `kind` was checked
+  const whole = instance && withInherited(instance, expandPresent(instance, getProfile).devices);
+  // Its member comes first, as the most likely cause of a problem.
+  return ['status', 'spec']
+    .flatMap((part) =>
+      findReferences(whole ?? object, (field) => field.path[0] === part && isShownNeed(field)),
+    )
+    .flatMap(({ targets }) => targets.map(({ kind, name }): Named => [resourceOfKind(kind), name]));
 }
 
 /** An image, a pool or a network depends on the members where it is not ready yet. */

@@ -1,4 +1,6 @@
-import { findCondition, type Conditioned } from '../conditions.ts';
+import { findCondition } from '../conditions.ts';
+import type { Member } from '../generated/member.ts';
+import { saysFingerprint } from '../legacy-messages.ts';
 
 /** The public endpoint that returns the cluster's CA certificates, which are not secret. */
 export const authorityPath = '/muster/v1/authority';
@@ -58,9 +60,13 @@ export const memberRotationCondition = 'AuthorityTrusted';
 
 /** Whether a member reports that it has applied this step of this rotation. */
 export function hasReached(
-  { status }: Pick<Conditioned, 'status'>,
+  { status }: Pick<Member, 'status'>,
   { step, id }: Pick<RotationView, 'id' | 'step'>,
 ): boolean {
   const said = findCondition(status, memberRotationCondition);
-  return said?.status === 'True' && said.reason === step && said.message.includes(id);
+  return (
+    said?.status === 'True' &&
+    said.reason === step &&
+    (status?.rotationID === id || saysFingerprint(said, id))
+  );
 }

@@ -19,6 +19,7 @@ const features = {
   snapshotSettings: { level: 5, summary: "snapshots that record an instance's settings" },
   trash: { level: 5, summary: 'the trash' },
   degradedCondition: { level: 6, summary: 'the condition Degraded' },
+  templateRenames: { level: 6, summary: "renames in an InstanceSet's template" },
   trashSwaps: { level: 6, summary: 'swapping a disk with the trash, and strays in the trash' },
   withVolumes: {
     level: 6,

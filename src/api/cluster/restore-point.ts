@@ -1,5 +1,7 @@
 import type { OperationSpec } from '../generated/operation.ts';
 import type { RestorePoint, RestorePointSpec } from '../generated/restore-point.ts';
+import { identityOf, relateRecord } from '../identity.ts';
+import type { KubernetesObject } from '../meta.ts';
 
 export type PointItem = RestorePointSpec['items'][number];
 
@@ -14,6 +16,20 @@ export function findPointItem(
   { kind, name }: OperationSpec['of'],
 ): PointItem | undefined {
   return spec.items.find((one) => one.kind === kind && one.name === name);
+}
+
+/** Returns the item of the object that has this name now, whatever its name was. `present` are the objects of its kind. */
+export function findRelatedItem(
+  { spec }: RestorePoint,
+  { kind, name }: OperationSpec['of'],
+  present: readonly KubernetesObject[],
+  relation: 'namesake' | 'own',
+): PointItem | undefined {
+  const existing = present.find(({ metadata }) => metadata.name === name);
+  const identity = existing ? identityOf(existing.metadata) : '';
+  return spec.items
+    .filter((one) => one.kind === kind && (one.name === name || one.identity === identity))
+    .find((one) => relateRecord(one, name, present) === relation);
 }
 
 export function sortNewestFirst(points: readonly RestorePoint[]): RestorePoint[] {

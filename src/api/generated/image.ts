@@ -131,6 +131,10 @@ export interface ImageStatus {
    */
   checkedAt?: string | undefined;
   /**
+   * Whether the last update has failed for a cause that a retry would not remove.
+   */
+  updateRejected?: boolean | undefined;
+  /**
    * The value of spec.refresh at that time.
    */
   refreshed?: string | undefined;

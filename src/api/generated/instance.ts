@@ -1450,6 +1450,10 @@ export interface InstanceStatus {
   deletion?: InstanceStatusDeletion | undefined;
   recovery?: InstanceStatusRecovery | undefined;
   /**
+   * Internal. It is Preparing, but its member is not working on its disk.
+   */
+  awaitsDefinition?: boolean | undefined;
+  /**
    * The digest of the image that the instance was actually created from; "none" for a VM that started empty.
    */
   imageDigest?: string | undefined;

@@ -198,6 +198,14 @@ export interface MemberStatus {
   shutdown?: MemberStatusShutdown | undefined;
   healing?: MemberStatusHealing | undefined;
   /**
+   * The SHA-256 of the new CA in the rotation that the condition AuthorityTrusted is about.
+   */
+  rotationID?: string | undefined;
+  /**
+   * The fingerprint of the custom certificate that it serves to clients.
+   */
+  customCertificateSha256?: string | undefined;
+  /**
    * The fingerprint by which other members identify it: the SHA-256 in hex of its public key (DER, SubjectPublicKeyInfo).
    */
   publicKeySha256?: string | undefined;

@@ -10,6 +10,7 @@ import type {
   InstanceReadiness,
   InstanceBackup,
   InstanceLiveness,
+  InstanceSecurity,
   InstanceLinux,
   InstanceRaw,
   InstanceMigration,
@@ -116,47 +117,6 @@ export interface ProfileBoot {
   stopSeconds?: number | undefined;
 }
 /**
- * Privileges and protections.
- */
-export interface ProfileSecurity {
-  /**
-   * Allows nested containers, including Docker. Requires a grant in hostAccess of the Cluster. Default false. LXD: security.nesting.
-   */
-  nesting?: boolean | undefined;
-  /**
-   * Runs the container with the host's root as its root, which can escape to the host. Requires a grant in hostAccess of the Cluster. Default false: the container's root is an unprivileged user on the host. LXD: security.privileged.
-   */
-  privileged?: boolean | undefined;
-  /**
-   * How many user and group IDs an unprivileged container has. Its root disk reserves them when it is created, so a higher value needs a copy of the instance. Default 65536. LXD: security.idmap.size.
-   */
-  idmapSize?: number | undefined;
-  /**
-   * Lets an unprivileged container create harmless device nodes, such as /dev/null, with mknod. Default false. LXD: security.syscalls.intercept.mknod.
-   */
-  interceptMknod?: boolean | undefined;
-  /**
-   * Lets an unprivileged container set the attribute trusted.overlay.opaque, which marks a directory of an overlay file system. Default false. LXD: security.syscalls.intercept.setxattr.
-   */
-  interceptSetxattr?: boolean | undefined;
-  /**
-   * Gives a container /dev/lxd/sock and /dev/incus/sock from its next start. Through them its root reads its own cloud-init data, user.* keys and devices. Default false. LXD: security.devlxd.
-   */
-  guestSocket?: boolean | undefined;
-  /**
-   * Enables UEFI Secure Boot with Microsoft's keys, which sign the boot loaders of the major distributions. Default false; no effect on containers. LXD: security.secureboot.
-   */
-  secureBoot?: boolean | undefined;
-  /**
-   * Refuses the deletion of the instance, and of its namespace. Default false. LXD: security.protection.delete.
-   */
-  protectedFromDeletion?: boolean | undefined;
-  /**
-   * Prevents the instance from starting, regardless of running. A running instance is not stopped. Default false. LXD: security.protection.start.
-   */
-  protectedFromStart?: boolean | undefined;
-}
-/**
  * What the controllers report.
  */
 export interface ProfileStatus {
@@ -182,6 +142,7 @@ export type ProfileFile = InstanceFile;
 export type ProfileReadiness = InstanceReadiness;
 export type ProfileBackup = InstanceBackup;
 export type ProfileLiveness = InstanceLiveness;
+export type ProfileSecurity = InstanceSecurity;
 export type ProfileLinux = InstanceLinux;
 export type ProfileRaw = InstanceRaw;
 export type ProfileMigration = InstanceMigration;

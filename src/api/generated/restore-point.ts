@@ -56,6 +56,10 @@ export interface RestorePointItem {
    */
   name: string;
   /**
+   * The UID that it had before any rename or restore. Absent in a point of an earlier release.
+   */
+  identity?: string | undefined;
+  /**
    * The size of its packed disk.
    */
   sizeBytes?: number | undefined;

@@ -2,6 +2,7 @@
 // write to a version of the Instance for which `findClaim` finds none. The API server publishes the result in `status.claim`.
 import { findCondition, isTrue } from '../conditions.ts';
 import type { Instance, InstanceStatusClaim } from '../generated/instance.ts';
+import { saysNoWork } from '../legacy-messages.ts';
 import { isHeld } from '../placement/evacuation.ts';
 import { isHandedOver, type Move } from '../placement/move.ts';
 import { findDueRequests } from '../storage/disk-requests.ts';
@@ -131,7 +132,7 @@ function findDiskWork(instance: Claimable): Claim | undefined {
   const { metadata, status } = instance;
   if (status?.imageDigest === undefined) return undefined;
   const { message = '', observedGeneration, reason } = findCondition(status, 'Prepared') ?? {};
-  const isWorking = reason === 'Preparing' && message !== '';
+  const isWorking = reason === 'Preparing' && status.awaitsDefinition !== true && !saysNoWork({ message });
   const { rebuild, restore } = findDueRequests(instance);
   if ((rebuild ?? restore) === undefined)
     return isWorking && status.member !== undefined

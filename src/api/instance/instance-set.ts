@@ -80,11 +80,50 @@ export function readTemplateHash({ metadata }: Instance): string | undefined {
   return metadata.labels?.[templateHashLabel];
 }
 
+const sameTemplateAnnotation = 'muster.dev/same-template';
+
+/** Returns the version of the set's template. A template that has only followed a rename keeps its former version. */
+export function hashTemplate(set: InstanceSet): string {
+  return findVersion(set, set.spec.template);
+}
+
+/** Returns the metadata with which each template of `renamed` has the version that it has in `set`. */
+export function keepTemplateHashes(set: InstanceSet, renamed: InstanceSet): InstanceSet['metadata'] {
+  const versions = listTemplates(set).map((template) => findVersion(set, template));
+  const pairs = [
+    // The first pair counts, so the present template keeps its version even if it now equals an earlier one.
+    ...listTemplates(renamed).map((template, index) => [digestTemplate(template), versions[index]]),
+    // Git may still apply a template with any of the former names.
+    ...listHashPairs(set).filter(([, version = '']) => versions.includes(version)),
+  ];
+  const texts = new Set(pairs.map((pair) => pair.join('=')));
+  return {
+    ...set.metadata,
+    annotations: { ...set.metadata.annotations, [sameTemplateAnnotation]: [...texts].join() },
+  };
+}
+
+type Template = InstanceSet['spec']['template'];
+
+function listTemplates({ spec, status }: InstanceSet): readonly Template[] {
+  return [spec.template, ...(status?.revisions ?? []).map(({ template }) => template as unknown as Template)]; // stored copies
+}
+
+function listHashPairs({ metadata }: InstanceSet): readonly string[][] {
+  const pairs = metadata.annotations?.[sameTemplateAnnotation]?.match(/[\da-f]{10}=[\da-f]{10}/g);
+  return pairs?.map((pair) => pair.split('=')) ?? [];
+}
+
+function findVersion(set: InstanceSet, template: Template): string {
+  const digest = digestTemplate(template);
+  return listHashPairs(set).find(([own]) => own === digest)?.[1] ?? digest;
+}
+
 /**
  * Hashes a template. A changed hash replaces every replica and its disk, so key order must not matter, and this
  * function must never change.
  */
-export function hashTemplate({ spec: { template } }: InstanceSet): string {
+function digestTemplate(template: Template): string {
   const text = JSON.stringify([template.metadata?.labels ?? {}, template.spec], (_key, value: unknown) =>
     isJsonObject(value)
       ? Object.fromEntries(Object.entries(value).toSorted(([a], [b]) => compareText(a, b)))

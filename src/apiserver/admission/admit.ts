@@ -54,6 +54,7 @@ import {
 import { admitRepeatedRequest, admitStaleRequest } from './stale-request.ts';
 import { admitStateChange } from './state-change.ts';
 import { admitTrashItem } from './trash-item.ts';
+import { admitUnaccepted } from './unaccepted.ts';
 import { admitFinish } from './upgrade-hold.ts';
 import { admitVolumeMove } from './volume-move.ts';
 import { admitVolumeSchedule, admitVolumeSize } from './volume.ts';
@@ -130,6 +131,7 @@ const rules: readonly AdmissionRule[] = [
   admitProfileLimits,
   admitReferences,
   admitRequestedBy,
+  admitUnaccepted,
   ...objectRules,
   admitEphemeral,
   admitRestriction,

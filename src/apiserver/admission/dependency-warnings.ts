@@ -9,41 +9,86 @@ import {
   trashItems,
 } from '../../api/generated/resources.ts';
 import { musterGroup } from '../../api/meta.ts';
-import { asText } from '../../base/json-object.ts';
+import {
+  findReferences,
+  isDependency,
+  listReferringKinds,
+  type Referent,
+  type Referrer,
+  resourceOfKind,
+} from '../../api/references/find-references.ts';
+import { asText, type JsonObject } from '../../base/json-object.ts';
+import { quoteText } from '../../base/plain-line.ts';
 import type { StoreReader } from '../../consensus/store/store.ts';
 import { metadataOf } from '../registry/metadata-of.ts';
+import { prefixOf, storageKey } from '../registry/storage-key.ts';
 import type { PendingWrite } from './admission-rule.ts';
-import { nameReferrers } from './referrers.ts';
+import { nameReferrers, listReferrers } from './referrers.ts';
 import { viewStore } from './store-view.ts';
 
+/** Whether the writer may get an object. A Warning tells nothing of the others. */
+export type MayGet = (target: Referent) => boolean;
+
+const maxWarnings = 5;
 const consequences = new Map([
   [networkACLs.kind, 'a NIC that lists a missing ACL drops all traffic'],
   [storageVolumes.kind, 'an instance cannot start without it, so remove that device'],
 ]);
 
 /** Returns the Warnings about objects that a write leaves without something that they depend on. */
-export function warnOfDependencies(store: StoreReader, write: PendingWrite): readonly string[] {
+export function warnOfDependencies(
+  store: StoreReader,
+  write: PendingWrite,
+  mayGet: MayGet,
+): readonly string[] {
   const { object, stored } = write;
-  if (!asText(object['apiVersion']).startsWith(`${musterGroup}/`)) return [];
+  if (object['apiVersion'] !== 'v1' && !asText(object['apiVersion']).startsWith(`${musterGroup}/`)) return [];
   if (metadataOf(object).deletionTimestamp !== undefined)
     return metadataOf(stored ?? object).deletionTimestamp === undefined
-      ? [...warnOfDeletion(store, write), ...warnOfTrash(store, write)]
+      ? [...warnOfDeletion(store, write, mayGet), ...warnOfTrash(store, write)]
       : [];
-  return object['kind'] === replicators.kind && !isDeepStrictEqual(object['spec'], stored?.['spec'])
-    ? warnOfAcls(store, object as unknown as Replicator) // validated before admission
-    : [];
+  if (isDeepStrictEqual(object['spec'], stored?.['spec'])) return [];
+  return [
+    ...warnOfMissing(store, write, mayGet),
+    ...(object['kind'] === replicators.kind ? warnOfAcls(store, object as unknown as Replicator) : []), // validated before admission
+  ];
+}
+
+/** Not a refusal, because a file may have an object before those that it refers to. Only new references count. */
+function warnOfMissing(
+  store: StoreReader,
+  { object, stored }: PendingWrite,
+  mayGet: MayGet,
+): readonly string[] {
+  const exists = (target: Referent): boolean =>
+    store.get(storageKey(prefixOf(resourceOfKind(target.kind)), target)) !== undefined;
+  const describe = (of: JsonObject): readonly string[] =>
+    findReferences(of as unknown as Referrer, isDependency) // validated before admission
+      .filter(({ isOptional, targets }) => !isOptional && !targets.some(exists) && targets.every(mayGet))
+      .map(({ field, targets: [target] }) => {
+        const where = field.namespace === undefined ? '' : ` in namespace ${field.namespace}`;
+        const what = `${field.kinds.join(' or ')} ${quoteText(target?.name ?? '', 253)}`;
+        return `${field.path.filter((word) => word !== '*').join('.')} names ${what}, which does not exist${where}`;
+      });
+  const added = new Set(describe(object)).difference(new Set(stored && describe(stored)));
+  const subject = `${asText(object['kind'])} ${metadataOf(object).name}`;
+  return [...added].slice(0, maxWarnings).map((text) => `${subject}: ${text}`);
 }
 
 /**
  * Not a refusal: `kubectl delete -f`, pruning and the undoing of a restore delete an object and its users in any order, and
  * would stop halfway.
  */
-function warnOfDeletion(store: StoreReader, { object }: PendingWrite): readonly string[] {
-  const kind = asText(object['kind']);
-  const { name, namespace } = metadataOf(object);
-  const users = nameReferrers(store, { kind, name, namespace });
-  if (users === undefined) return [];
-  return [`${kind} ${name} is used by ${users}; ${consequences.get(kind) ?? 'new instances cannot use it'}`];
+function warnOfDeletion(store: StoreReader, { object }: PendingWrite, mayGet: MayGet): readonly string[] {
+  const target = { ...metadataOf(object), kind: asText(object['kind']) };
+  const { kind, name, namespace } = target;
+  const all = listReferrers(store, target);
+  if (all.length === 0) return [];
+  const visible = all.filter((one) => mayGet({ ...one.metadata, kind: one.kind }));
+  const users = nameReferrers(visible, namespace) ?? 'objects that you may not read';
+  const isHeld = listReferringKinds(kind, ({ deletion }) => deletion === 'block').length > 0;
+  const usual = isHeld ? 'new instances cannot use it' : 'remove or change that reference';
+  return [`${kind} ${name} is used by ${users}; ${consequences.get(kind) ?? usual}`];
 }
 
 function warnOfTrash(store: StoreReader, { object }: PendingWrite): readonly string[] {

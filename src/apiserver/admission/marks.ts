@@ -1,5 +1,5 @@
-import { markGuards, type MarkGuard } from '../../api/access/mark-guards.ts';
 import { isRestoreFinished, restoredByAnnotation, restoreExtra } from '../../api/cluster/backup.ts';
+import { markRules } from '../../api/generated/marks.ts';
 import {
   backupRestores,
   images,
@@ -9,6 +9,7 @@ import {
 } from '../../api/generated/resources.ts';
 import { linkOfUser } from '../../api/link/link.ts';
 import { standbySinceAnnotation, transferUser } from '../../api/link/replica.ts';
+import type { MarkGuard } from '../../api/marks/mark-rules.ts';
 import { musterGroup } from '../../api/meta.ts';
 import { valueAt, type JsonObject } from '../../base/json-object.ts';
 import { metadataOf } from '../registry/metadata-of.ts';
@@ -24,7 +25,7 @@ interface MarkChange {
   readonly value: string | undefined;
 }
 
-const guarded = [...markGuards].filter(([, guard]) => guard !== 'writer');
+const guarded = [...markRules].filter(([, { guard }]) => guard !== 'writer');
 
 /**
  * Controllers recognize and delete objects by some labels, annotations and fields, with their own permissions. This rule keeps
@@ -51,7 +52,7 @@ function listChanges({ kind, stored }: AdmissionRequest, object: JsonObject): re
     return guarded
       .filter(([key]) => before?.[key] !== after?.[key])
       .filter(([key]) => key !== standbySinceAnnotation || kind.prefix !== namespacePrefix) // set by admitReplicaMode
-      .map(([key, guard]) => ({ key, guard, value: after?.[key] }));
+      .map(([key, { guard }]) => ({ key, guard, value: after?.[key] }));
   });
 }
 
@@ -61,6 +62,8 @@ function findProblem(
   { key, guard, value }: MarkChange,
 ): string | undefined {
   const { stored, user } = request;
+  // `admitUnaccepted` puts such a mark back, so that a tenant can still replace its object from a file.
+  if (guard === 'administrator') return undefined;
   if (value === undefined && guard !== 'keeper') return undefined;
   const isTransfer = user.name === transferUser || linkOfUser(user.name) !== undefined;
   if (isTransfer && (guard === 'transfers' || guard === 'replica')) return undefined;

@@ -1,70 +1,88 @@
 import { instanceProfiles } from '../../api/defaults.ts';
-import type { InstanceDevice, InstanceSpec } from '../../api/generated/instance.ts';
-import {
-  images,
-  instances,
-  instanceSets,
-  networkACLs,
-  networks,
-  profiles,
-  storagePools,
-  storageVolumes,
-} from '../../api/generated/resources.ts';
+import type { InstanceSpec } from '../../api/generated/instance.ts';
+import { instances, instanceSets, profiles } from '../../api/generated/resources.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
+import {
+  findReferences,
+  isDependency,
+  listReferringKinds,
+  type Referent,
+  refersTo,
+  listFields,
+} from '../../api/references/find-references.ts';
+import type { ReferenceField } from '../../api/references/reference-field.ts';
 import { keyOf, type Resource } from '../../api/resource.ts';
 import { asObject, valueAt } from '../../base/json-object.ts';
-import type { StoreReader } from '../../consensus/store/store.ts';
+import { memoize } from '../../base/memoize.ts';
+import type { StoreReader, StoredEntry } from '../../consensus/store/store.ts';
 import { mentions } from '../builtin-controllers/ownership-index.ts';
-import { prefixOf, type ObjectPlace } from '../registry/storage-key.ts';
+import { prefixOf } from '../registry/storage-key.ts';
 import { decodeStoredJson } from '../schema/decode-json.ts';
 
 type AnyResource = Resource<KubernetesObject>;
-type RefersTo = (spec: InstanceSpec, name: string) => boolean;
 
-function byDevice(refersTo: (device: InstanceDevice, name: string) => boolean): RefersTo {
-  return ({ devices = {} }, name) => Object.values(devices).some((device) => refersTo(device, name));
-}
-
-/** How an instance's spec refers to an object, by the kind of that object. */
-const references = new Map<string, RefersTo>([
-  [images.kind, ({ image }, name) => image === name],
-  [networkACLs.kind, byDevice(({ nic }, name) => nic?.acls?.includes(name) === true)],
-  [networks.kind, byDevice(({ nic }, name) => nic?.network === name)],
-  [profiles.kind, (spec, name) => instanceProfiles(spec).includes(name)],
-  [storagePools.kind, byDevice(({ disk }, name) => disk?.pool === name)],
-  [storageVolumes.kind, byDevice(({ disk }, name) => disk?.volume === name)],
-]);
 const namesShown = 3;
 
 /** The kinds that hold the settings of instances that may not exist yet. */
 export const templateKinds: readonly AnyResource[] = [profiles, instanceSets];
 
-/**
- * Names the objects whose own spec refers to the object, or returns undefined if there are none. Reads the specs, because the
- * condition `InUse` lags behind them.
- */
-export function nameReferrers(
+const byFieldName = new Map<string, (entry: StoredEntry) => boolean>();
+
+/** Memoized, because deleting many instances would otherwise search all the others for each. */
+function mayHave(entry: StoredEntry, { path }: ReferenceField): boolean {
+  const name = path.findLast((word) => word !== '*' && word !== 'name') ?? '';
+  const hasField = byFieldName.get(name) ?? memoize((one: StoredEntry) => mentions(one, `"${name}":`));
+  byFieldName.set(name, hasField);
+  return hasField(entry);
+}
+
+/** Rules out most objects without decoding them. */
+function listCandidates(
   store: StoreReader,
-  { kind, name, namespace }: ObjectPlace & { readonly kind: string },
-  among: readonly AnyResource[] = [...templateKinds, instances],
+  from: AnyResource,
+  { kind, name, namespace }: Referent,
+): readonly StoredEntry[] {
+  const { entries } = store.range(prefixOf(from) + (from.namespaced && namespace ? `${namespace}/` : ''));
+  if (kind === profiles.kind && name === 'default') return entries;
+  const fields = listFields(from.kind, (field) => isDependency(field) && field.kinds.includes(kind));
+  return entries.filter(
+    (entry) => fields.some((field) => mayHave(entry, field)) && mentions(entry, `"${name}"`),
+  );
+}
+
+/** Returns the objects whose own spec depends on the target. Reads the specs, because the condition `InUse` lags behind them. */
+export function listReferrers(
+  store: StoreReader,
+  target: Referent,
+  among: readonly AnyResource[] = listReferringKinds(target.kind, isDependency),
+): readonly KubernetesObject[] {
+  // Instances come last, because a profile or a set stands for many of them.
+  return among
+    .toSorted(
+      (a, b) =>
+        Number(a === instances) - Number(b === instances) || Number(b === profiles) - Number(a === profiles),
+    )
+    .flatMap((one) => listCandidates(store, one, target))
+    .map(decode)
+    .filter(({ metadata }) => metadata.deletionTimestamp === undefined)
+    .filter((one) => findReferences(one, isDependency).some((reference) => refersTo(reference, target)));
+}
+
+/** Names the first few, or returns undefined if there are none. */
+export function nameReferrers(
+  referrers: readonly KubernetesObject[],
+  home: string | undefined,
 ): string | undefined {
-  const refersTo = references.get(kind);
-  if (refersTo === undefined) return undefined;
-  // A spec without profiles has the default one, but a profile has none.
-  const isProfile = kind === profiles.kind;
-  const names = among
-    .filter((resource) => !isProfile || resource.kind !== kind)
-    .flatMap((resource) => store.range(prefixOf(resource) + (namespace ? `${namespace}/` : '')).entries)
-    .filter((entry) => (isProfile && name === 'default') || mentions(entry, `"${name}"`))
-    .map(({ value }) => decodeStoredJson(value) as KubernetesObject) // validated when written
-    .filter((one) => one.metadata.deletionTimestamp === undefined && refersTo(readSpec(one), name))
-    .map((one) => `${one.kind} ${namespace ? one.metadata.name : keyOf(one)}`);
+  const names = referrers.map((one) => `${one.kind} ${home ? one.metadata.name : keyOf(one)}`);
   const more = names.length > namesShown ? ` and ${names.length - namesShown} more` : '';
   return names.length === 0 ? undefined : names.slice(0, namesShown).join(', ') + more;
 }
 
-function readSpec(object: KubernetesObject): InstanceSpec {
-  return asObject(
-    valueAt(object, object.kind === instanceSets.kind ? ['spec', 'template', 'spec'] : ['spec']),
-  );
+/** An instance or a template that lists no profiles has the default one. */
+function decode({ value }: StoredEntry): KubernetesObject {
+  const object = decodeStoredJson(value) as KubernetesObject; // validated when written
+  const path = { Instance: ['spec'], InstanceSet: ['spec', 'template', 'spec'] }[object.kind];
+  const spec: InstanceSpec = asObject(path && valueAt(object, path));
+  spec.profiles = [...instanceProfiles(spec)];
+  return object;
 }

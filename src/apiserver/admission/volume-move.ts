@@ -3,7 +3,7 @@ import type { Transfer } from '../../api/generated/transfer.ts';
 import { forbiddenWrite } from '../registry/refusals.ts';
 import { prefixOf } from '../registry/storage-key.ts';
 import type { AdmissionRule } from './admission-rule.ts';
-import { nameReferrers, templateKinds } from './referrers.ts';
+import { nameReferrers, templateKinds, listReferrers } from './referrers.ts';
 
 /**
  * Refuses to rename or move away a volume that a profile or a set's template attaches, because the next instance with that
@@ -13,7 +13,8 @@ export const admitVolumeMove: AdmissionRule = ({ kind, object, operation, place 
   if (operation !== 'create' || kind.prefix !== prefixOf(transfers)) return undefined;
   const { from, mode, of } = (object as unknown as Transfer).spec; // validated before admission
   if (mode !== 'Move' || from !== undefined || of.kind !== storageVolumes.kind) return undefined;
-  const users = nameReferrers(store, { ...place, ...of }, templateKinds);
+  const { namespace = '' } = place;
+  const users = nameReferrers(listReferrers(store, { ...of, namespace }, templateKinds), namespace);
   if (users === undefined) return undefined;
   const problem = `volume "${of.name}" is used by ${users}; remove that device before you rename or move the volume`;
   throw forbiddenWrite(kind, place.name, problem);

@@ -8,7 +8,7 @@ import type { ObjectMeta } from '../../api/meta.ts';
 import { readyCondition } from '../../api/report-condition.ts';
 import { longestDiskWorkMs } from '../../api/storage/disk-work.ts';
 import { describeError } from '../../base/describe-error.ts';
-import { briefLine } from '../../base/plain-line.ts';
+import { briefLine, quoteText } from '../../base/plain-line.ts';
 import { watchUntil } from '../../runtime/watch-until.ts';
 import { createDrillNamespace, type NamespaceDeps, longestRemovalMs } from './drill-namespaces.ts';
 import type { Candidate, InstanceResult } from './plan-drill.ts';
@@ -90,7 +90,9 @@ async function restore(
     if (seen.status?.phase === 'Succeeded') return true;
     if (isRestoreFinished(seen)) {
       const why = findCondition(seen.status, 'Failed') ?? findCondition(seen.status, readyCondition);
-      throw new Error(`not restored: ${why?.message ?? 'the restore was cancelled'}`);
+      throw new Error(
+        `not restored: ${why === undefined ? 'the restore was cancelled' : quoteText(why.message, 400)}`,
+      );
     }
     if (clock.monotonicMs() < untilMs) return undefined;
     throw new Error(`not restored in ${longestDiskWorkMs / 3_600_000} hours`);
@@ -152,5 +154,7 @@ function describeProbe({ spec }: Instance): string | undefined {
 
 function explainUnready({ status }: Instance): string {
   const ready = findCondition(status, readyCondition);
-  return ready?.status === 'True' ? 'it does not keep running' : (ready?.message ?? 'it has no status');
+  return ready?.status === 'True'
+    ? 'it does not keep running'
+    : quoteText(ready?.message ?? 'it has no status', 300);
 }

@@ -4,6 +4,7 @@ import { formatTimestamp } from '../../api/formats/timestamp.ts';
 import type { BackupSchedule, BackupScheduleStatus } from '../../api/generated/backup-schedule.ts';
 import { reportCondition } from '../../api/report-condition.ts';
 import { formatKey } from '../../api/resource.ts';
+import { withoutTenantText } from '../../api/tenant-text.ts';
 import { compareText } from '../../base/compare-text.ts';
 
 type DrillStatus = NonNullable<BackupScheduleStatus['drill']>;
@@ -115,7 +116,7 @@ function summarize(
     const message = `${results.length} of ${results.length} instances of ${results[0]?.backup ?? ''} passed in ${durationSeconds} s`;
     return { state: 'Passed', message, instances };
   }
-  const message = `${failed.length} of ${results.length} instances of ${first.backup} failed in ${durationSeconds} s; ${formatKey(first)}: ${first.message}`;
+  const message = `${failed.length} of ${results.length} instances of ${first.backup} failed in ${durationSeconds} s; ${formatKey(first)}: ${withoutTenantText(first.message)}`;
   return { state: 'Failed', message, instances };
 }
 

@@ -2,6 +2,7 @@ import { inheritBackupsAnnotation, type PointItem } from '../../api/cluster/rest
 import type { BackupSchedule } from '../../api/generated/backup-schedule.ts';
 import { restorePoints } from '../../api/generated/resources.ts';
 import type { RestorePoint } from '../../api/generated/restore-point.ts';
+import { identityOf } from '../../api/identity.ts';
 import { compareText } from '../../base/compare-text.ts';
 import type { BackupIndex, BackupLabel } from '../backup-index.ts';
 
@@ -17,11 +18,12 @@ export function groupItems({
   missing,
 }: Pick<BackupIndex, 'items' | 'missing'>): Map<string, PointItem[]> {
   const all = [
-    ...items.map(({ kind, namespace, name, sizeBytes, capture }) => ({
+    ...items.map(({ kind, namespace, name, object, sizeBytes, capture }) => ({
       kind,
       namespace,
       name,
       sizeBytes,
+      ...(object && { identity: identityOf(object.metadata) }),
       ...(capture && { capture }),
     })),
     ...missing.map(({ kind, namespace, name }) => ({ kind, namespace, name, missing: true })),

@@ -1,19 +1,21 @@
 import { combineCaptures, describeCapture, findFlaw } from '../../api/capture/consistency.ts';
 import {
   countPointItems,
-  findPointItem,
   sortNewestFirst,
   sumPointBytes,
+  findRelatedItem,
 } from '../../api/cluster/restore-point.ts';
 import { humanizeBytes } from '../../api/formats/quantity.ts';
 import type { Operation, OperationSpec } from '../../api/generated/operation.ts';
 import { operations, restorePoints } from '../../api/generated/resources.ts';
 import type { RestorePoint } from '../../api/generated/restore-point.ts';
+import type { KubernetesObject } from '../../api/meta.ts';
 import { buildBackupOperation } from '../../api/operation.ts';
 import { nameSource, snapshotSources } from '../../api/storage/snapshot-source.ts';
 import { plainLine } from '../../base/plain-line.ts';
 import type { Target } from '../../operations/step.ts';
 import type { ClusterConnection } from '../shared/cluster-connection.ts';
+import { listPresent } from '../shared/list-present.ts';
 import { formatObjects, type Column } from '../shared/output.ts';
 import type { OutputFlags } from '../program/flags.ts';
 import { followOperation } from '../shared/run-operation.ts';
@@ -43,8 +45,9 @@ export async function listPoints(
   flags: ItemFlags & OutputFlags,
 ): Promise<void> {
   const of = readItem(flags);
+  const present = of === undefined ? [] : await listPresent(connection, of);
   const itemsOf = (point: RestorePoint) =>
-    of === undefined ? point.spec.items : [findPointItem(point, of) ?? []].flat();
+    of === undefined ? point.spec.items : [findItem(point, of, present) ?? []].flat();
   const columns: readonly Column<RestorePoint>[] = [
     { title: 'ID', cell: ({ metadata }) => metadata.name },
     { title: 'TAKEN', cell: ({ spec }) => spec.takenAt.replace(/\.\d+Z$/, 'Z') },
@@ -76,6 +79,13 @@ export async function listPoints(
   ];
   const points = (await fetchPoints(connection)).filter((one) => itemsOf(one).length > 0);
   process.stdout.write(formatObjects(points, columns, flags.output));
+  const earlier = of && points.find((one) => findRelatedItem(one, of, present, 'own') === undefined);
+  if (earlier)
+    console.error(`Note: ${earlier.metadata.name} and those before it are of an earlier ${nameSource(of)}`);
+}
+
+function findItem(point: RestorePoint, of: OperationSpec['of'], present: readonly KubernetesObject[]) {
+  return findRelatedItem(point, of, present, 'own') ?? findRelatedItem(point, of, present, 'namesake');
 }
 
 /** Restores within one namespace, with no access to the backup's destination or key. */
@@ -92,7 +102,9 @@ export async function restoreFromPoint(
     [];
   if (other !== undefined)
     throw new UsageError(`--${other.replace(/[A-Z]/, (letter) => `-${letter.toLowerCase()}`)} needs a place`);
-  const point = choosePoint(await fetchPoints(connection), of, id, namespace);
+  const present = await listPresent(connection, of);
+  const point = choosePoint(await fetchPoints(connection), { of, present }, id, namespace);
+  const { name = of.name } = findItem(point, of, present) ?? {};
   const target = { ...of, name: as ?? of.name };
   const existing = await clusterApi.get<Target>(
     snapshotSources[of.kind],
@@ -103,9 +115,9 @@ export async function restoreFromPoint(
     throw new Error(`${nameSource(target)} already exists; pass --as NAME, or --overwrite to replace it`);
   const restorePoint = point.metadata.name;
   const request = {
-    of,
+    of: { ...of, name },
     restorePoint,
-    to: as === undefined ? undefined : { name: as },
+    to: as === undefined && name === of.name ? undefined : { name: target.name },
     overwrite,
     keepVolumes,
   };
@@ -119,12 +131,12 @@ export async function restoreFromPoint(
 
 function choosePoint(
   points: readonly RestorePoint[],
-  of: OperationSpec['of'],
+  { of, present }: { readonly of: OperationSpec['of']; readonly present: readonly KubernetesObject[] },
   id: string | undefined,
   namespace: string,
 ): RestorePoint {
   const having = points.filter(
-    (one) => one.metadata.name === (id ?? one.metadata.name) && findPointItem(one, of) !== undefined,
+    (one) => one.metadata.name === (id ?? one.metadata.name) && findItem(one, of, present) !== undefined,
   );
   const [newest] = having;
   const advice = '"muster backup points -o wide" lists the backups';
@@ -133,11 +145,11 @@ function choosePoint(
       `no backup${id === undefined ? '' : ` ${id}`} of namespace ${namespace} has ${nameSource(of)}; ${advice}`,
     );
   // An older backup is never chosen automatically, because it may be very old.
-  if (findPointItem(newest, of)?.missing === true)
+  if (findItem(newest, of, present)?.missing === true)
     throw new Error(
       `${nameSource(of)} is missing from backup ${newest.metadata.name}, so choose another with --id; ${advice}`,
     );
-  if (id === undefined && findFlaw(findPointItem(newest, of)?.capture) !== undefined)
+  if (id === undefined && findFlaw(findItem(newest, of, present)?.capture) !== undefined)
     throw new Error(
       `${nameSource(of)} is torn in backup ${newest.metadata.name}, so choose a backup with --id; ${advice}`,
     );

@@ -15,6 +15,7 @@ import { systemClock } from '../../base/clock.ts';
 import { applyMergePatch } from '../../base/merge-patch.ts';
 import { readTextFile } from '../../documents/read-text.ts';
 import { parseSelector } from '../../lxd/acl-rule.ts';
+import { createClusterApi } from '../../runtime/create-cluster-api.ts';
 import { outlastElection } from '../../runtime/outlast-election.ts';
 import { watchUntil } from '../../runtime/watch-until.ts';
 import type { ClusterConnection } from '../shared/cluster-connection.ts';
@@ -72,12 +73,16 @@ export async function createSchedule(
     spec,
   };
   const options = { fieldManager: 'muster', isForced: false };
+  // This client shows no Warning about the missing Secret, which is created after its owner.
+  const quiet = createClusterApi(connection.endpoint);
+  await using _ = { [Symbol.asyncDispose]: () => quiet.close() };
+  const writer = (keyFile ?? Object.keys(access)[0]) === undefined ? clusterApi : quiet;
   // A dry run first, so that a rejected schedule does not leave a new key behind.
-  await clusterApi.apply(backupSchedules, wanted, { ...options, isDryRun: true }, signal);
+  await writer.apply(backupSchedules, wanted, { ...options, isDryRun: true }, signal);
   const stringData = { ...access, ...(keyFile === undefined ? {} : { key: await provideKey(keyFile) }) };
   const {
     metadata: { uid = '' },
-  } = await clusterApi.create(backupSchedules, wanted, signal);
+  } = await writer.create(backupSchedules, wanted, signal);
   if ('sessionToken' in access)
     console.error(`AWS_SESSION_TOKEN expires: keep Secret ${secretName} in ${systemNamespace} up to date`);
   if (Object.keys(stringData).length > 0) {

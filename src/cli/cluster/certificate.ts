@@ -2,6 +2,7 @@ import { secrets } from '../../api/builtin.ts';
 import { findCondition } from '../../api/conditions.ts';
 import type { Member } from '../../api/generated/member.ts';
 import { members } from '../../api/generated/resources.ts';
+import { saysFingerprint } from '../../api/legacy-messages.ts';
 import { systemClock } from '../../base/clock.ts';
 import { apiCertificatePlace, storeApiCertificate } from '../../membership/client/api-certificate-secret.ts';
 import {
@@ -92,7 +93,10 @@ function isOnline({ status }: Member): boolean {
 }
 
 function isShownBy({ status }: Member, fingerprint: string): boolean {
-  return findCondition(status, condition)?.message.includes(fingerprint) === true;
+  return (
+    status?.customCertificateSha256 === fingerprint ||
+    saysFingerprint(findCondition(status, condition), fingerprint)
+  );
 }
 
 /** Warns of uncovered addresses: the certificate is served only for the names that it covers, which users may not expect. */

@@ -12,9 +12,14 @@ import type { Replicator } from '../../api/generated/replicator.ts';
 import type { StoragePool } from '../../api/generated/storage-pool.ts';
 import { isUnheard } from '../../api/healing/is-unheard.ts';
 import { survivableCondition } from '../../api/healing/survivable.ts';
+import {
+  type StartBlocker,
+  findStartBlocker,
+  readReportedProblem,
+} from '../../api/instance/start-blocker.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
 import { listNetworkTroubles } from '../../api/network/network-troubles.ts';
-import { keyOf } from '../../api/resource.ts';
+import { keyOf, keyBeside } from '../../api/resource.ts';
 import { isProblem, standingOf } from '../../api/standing.ts';
 import { systemClock } from '../../base/clock.ts';
 import { bad, good, warning, type Finding } from './finding.ts';
@@ -234,11 +239,28 @@ function evaluateObjects(
     return [
       { subject: 'objects', state: 'unknown', message: 'not checked: the member has no certificate yet' },
     ];
+  const keys = new Set([...instances, ...sets].map(keyOf));
+  const blockers = new Map<Conditioned, StartBlocker | undefined>(
+    instances.map((one) => {
+      const hasDependency = (name: string): boolean => keys.has(keyBeside(one, name));
+      // That protection is intended.
+      return [
+        one,
+        findStartBlocker(one, {
+          isProtectedFromStart: false,
+          problem: readReportedProblem(one),
+          hasDependency,
+        }),
+      ];
+    }),
+  );
   const notReady = [...objects, ...sets].flatMap((object) => {
     const ready = findCondition(object.status, 'Ready');
     const trouble = findCondition(object.status, degradedCondition)?.message ?? [];
     if (ready?.status !== 'True' && object.kind !== 'InstanceSet')
       return { object, message: [ready?.message ?? 'it has no status', trouble].flat().join('; ') };
+    const blocker = blockers.get(object);
+    if (blocker !== undefined) return { object, message: `its next start would fail: ${blocker.message}` };
     const isNew =
       isProblem(object, systemClock.now()) && !named.has(`${object.kind} ${keyOf(object)}`.toLowerCase());
     return isNew ? { object, message: standingOf(object).reason ?? '' } : [];

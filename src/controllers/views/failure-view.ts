@@ -11,6 +11,7 @@ import { clusterName } from '../../api/names.ts';
 import { evacuationMode } from '../../api/placement/evacuation.ts';
 import { keyBeside, keyOf } from '../../api/resource.ts';
 import { cephName, findCephLoss, usesManagedCeph } from '../../api/storage/ceph.ts';
+import { poolHas } from '../../api/storage/driver-capabilities.ts';
 import type { Clock } from '../../base/clock.ts';
 import { isDeleting } from '../../reconcilers/finalizers.ts';
 import type { FailureDeps } from '../../reconcilers/healing/foresee-failure.ts';
@@ -99,7 +100,7 @@ function gatherFacts(
   const member = members.get(instance.status?.member ?? '');
   const outage = member && findOutage(member);
   const isFree = (volume: StorageVolume): boolean =>
-    findSharedPool(informers, volume.spec.pool)?.spec.driver === 'cephfs' ||
+    poolHas(findSharedPool(informers, volume.spec.pool), 'multiMount') ||
     references.countUsers(storageVolumes, keyOf(volume)) === 1;
   const copy = instance.spec.standby && instance.status?.standby?.copy;
   const copied = (copy?.volumes ?? [])

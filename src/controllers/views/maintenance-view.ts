@@ -1,5 +1,10 @@
 import { bootSettings, rebalancingSettings } from '../../api/defaults.ts';
 import type { Instance } from '../../api/generated/instance.ts';
+import {
+  type StartBlocker,
+  findStartBlocker,
+  readReportedProblem,
+} from '../../api/instance/start-blocker.ts';
 import { clusterName } from '../../api/names.ts';
 import { demandOf, readBytes } from '../../api/placement/demand.ts';
 import { evacuationMode } from '../../api/placement/evacuation.ts';
@@ -31,7 +36,7 @@ export function viewMaintenance(world: World, clock: Clock): RebalanceDeps {
     forwardsIn: (namespace) =>
       informers.forwards.list().filter(({ metadata }) => metadata.namespace === namespace),
     devicesOf: (instance) => references.expand(instance).devices,
-    bootOf: viewBoot(world).bootOf,
+    ...viewBoot(world),
     modeOf: (instance) =>
       evacuationMode(instance, (name) => profiles.get(formatKey({ ...instance.metadata, name }))),
     rebalancing: () => rebalancingSettings(clusters.get(clusterName)?.spec?.rebalancing),
@@ -55,6 +60,7 @@ export function viewMaintenance(world: World, clock: Clock): RebalanceDeps {
 export function viewBoot({ indexes, informers, references }: World): {
   readonly bootOf: BootOf;
   readonly findDependency: FindDependency;
+  readonly startBlockerOf: (instance: Instance) => StartBlocker | undefined;
 } {
   const findDependency: FindDependency = (instance, name) => {
     const found = informers.instances.get(keyBeside(instance, name));
@@ -64,7 +70,13 @@ export function viewBoot({ indexes, informers, references }: World): {
     (instance) => bootSettings(references.expand(instance).boot),
     findDependency,
   );
-  return { bootOf, findDependency };
+  const startBlockerOf = (instance: Instance): StartBlocker | undefined =>
+    findStartBlocker(instance, {
+      isProtectedFromStart: references.expand(instance).security.protectedFromStart === true,
+      problem: readReportedProblem(instance),
+      hasDependency: (name) => findDependency(instance, name).length > 0,
+    });
+  return { bootOf, findDependency, startBlockerOf };
 }
 
 /** The members whose evacuation or restore a change of an instance advances. */

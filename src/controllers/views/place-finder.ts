@@ -6,6 +6,7 @@ import { clusterName, restrictionName } from '../../api/names.ts';
 import { demandOf } from '../../api/placement/demand.ts';
 import type { CompileExpression } from '../../api/placement/placement-program.ts';
 import { keyBeside, keyOf } from '../../api/resource.ts';
+import { poolHas } from '../../api/storage/driver-capabilities.ts';
 import { networksOf, poolsOf, volumesOf, type Devices } from '../../reconcilers/instance/devices.ts';
 import { unfitness, type Need, type PartsOf } from '../../reconcilers/placement/fitness.ts';
 import { place, type FindPlace } from '../../reconcilers/placement/place.ts';
@@ -124,7 +125,7 @@ function locateVolume(
 ): Need['volumes'] {
   const volume = informers.storageVolumes.get(keyBeside(instance, name));
   if (volume === undefined) return [{ name, member: undefined }];
-  if (findSharedPool(informers, volume.spec.pool)?.spec.driver === 'cephfs') return [];
+  if (poolHas(findSharedPool(informers, volume.spec.pool), 'multiMount')) return [];
   const others = references
     .instancesOf(volumeResource, volume.metadata)
     .filter((other) => keyOf(other) !== keyOf(instance));

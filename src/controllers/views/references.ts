@@ -1,24 +1,14 @@
-import { instanceProfiles } from '../../api/defaults.ts';
 import type { Instance } from '../../api/generated/instance.ts';
-import {
-  clusterGroups,
-  images,
-  networks,
-  placementGroups,
-  profiles as profileResource,
-  storagePools,
-  storageVolumes,
-} from '../../api/generated/resources.ts';
 import { expandPresent, type ExpandedInstance } from '../../api/instance/expand-instance.ts';
+import { findOwningSet } from '../../api/instance/instance-set.ts';
 import type { KubernetesObject, ObjectMeta } from '../../api/meta.ts';
 import { defaultNamespace } from '../../api/names.ts';
+import { findReferences } from '../../api/references/find-references.ts';
+import { withInherited } from '../../api/references/with-inherited.ts';
 import { formatKey, keyOf, type Resource } from '../../api/resource.ts';
 import {
   defaultHwaddrsOf,
-  networksOf,
-  poolsOf,
   reservationsOf,
-  volumesOf,
   type Devices,
   type Reservation,
 } from '../../reconcilers/instance/devices.ts';
@@ -31,6 +21,8 @@ export interface References {
   instancesOf(resource: AnyResource, object: Named): readonly Instance[];
   /** Returns display names of those instances, and of profiles with a device that refers to the object. */
   listUsers(resource: AnyResource, object: Named): readonly string[];
+  /** The same without profiles. A new replica does not hold what is being deleted: each would wait for the other. */
+  listUsingInstances(resource: AnyResource, object: Named): readonly string[];
   /** Returns the number of instances that refer to this key, in constant time. */
   countUsers(resource: AnyResource, key: string): number;
   /** Returns the keys of the objects of one kind that the instance refers to. */
@@ -47,7 +39,7 @@ export interface References {
 }
 
 type AnyResource = Pick<Resource<KubernetesObject>, 'kind'>;
-type Named = Pick<ObjectMeta, 'name' | 'namespace'>;
+type Named = Pick<ObjectMeta, 'deletionTimestamp' | 'name' | 'namespace'>;
 
 export function createReferences({ instances, profiles }: ControllerInformers): References {
   const devicesOf = (instance: Instance): Devices => expand(instance).devices;
@@ -57,18 +49,10 @@ export function createReferences({ instances, profiles }: ControllerInformers): 
     return expandPresent(instance, (name) => profiles.get(formatKey({ namespace, name })));
   }
 
-  const findReferences = (instance: Instance): readonly string[] => {
-    const { namespace = defaultNamespace } = instance.metadata;
-    const { image, placement: { clusterGroup, placementGroup } = {} } = instance.spec;
+  const readReferences = (instance: Instance): readonly string[] => {
     const devices = devicesOf(instance);
     return [
-      ...(image === undefined ? [] : [referenceTo(images, { namespace, name: image })]),
-      ...instanceProfiles(instance.spec).map((name) => referenceTo(profileResource, { namespace, name })),
-      ...(placementGroup === undefined
-        ? []
-        : [referenceTo(placementGroups, { namespace, name: placementGroup })]),
-      ...(clusterGroup === undefined ? [] : [referenceTo(clusterGroups, { name: clusterGroup })]),
-      ...listDeviceReferences(devices, namespace),
+      ...listHeld(withInherited(instance, devices)),
       ...reservationsOf(devices).map(nameReservation),
       ...defaultHwaddrsOf(instance.metadata.uid ?? '', devices).map(nameDefaultHwaddr),
     ];
@@ -81,7 +65,7 @@ export function createReferences({ instances, profiles }: ControllerInformers): 
     listed = new WeakMap();
   });
   const listReferences = (instance: Instance): readonly string[] => {
-    const references = listed.get(instance) ?? findReferences(instance);
+    const references = listed.get(instance) ?? readReferences(instance);
     listed.set(instance, references);
     return references;
   };
@@ -92,16 +76,21 @@ export function createReferences({ instances, profiles }: ControllerInformers): 
       (instance) => instance !== undefined,
     );
 
+  const listUsingInstances = (resource: AnyResource, object: Named): readonly string[] => {
+    const keys = [...referrers.of(referenceTo(resource, object))];
+    const holding =
+      object.deletionTimestamp === undefined ? keys : keys.filter((key) => !isNewReplica(instances.get(key)));
+    return holding.map((key) => `instance ${key}`);
+  };
+
   return {
+    listUsingInstances,
     instancesOf: (resource, object) => findReferrers(referenceTo(resource, object)),
     listUsers(resource, object) {
       const reference = referenceTo(resource, object);
-      const carriers = profiles.list().filter(({ metadata: { namespace = defaultNamespace }, spec }) => {
-        const devices = new Map(Object.entries(spec.devices ?? {}));
-        return listDeviceReferences(devices, namespace).includes(reference);
-      });
+      const carriers = profiles.list().filter((profile) => listHeld(profile).includes(reference));
       return [
-        ...Array.from(referrers.of(reference), (key) => `instance ${key}`),
+        ...listUsingInstances(resource, object),
         ...carriers.map((profile) => `profile ${keyOf(profile)}`),
       ];
     },
@@ -123,12 +112,16 @@ export function createReferences({ instances, profiles }: ControllerInformers): 
   };
 }
 
-function listDeviceReferences(devices: Devices, namespace: string): readonly string[] {
-  return [
-    ...poolsOf(devices).map((name) => referenceTo(storagePools, { name })),
-    ...networksOf(devices).map((name) => referenceTo(networks, { name })),
-    ...volumesOf(devices).map((name) => referenceTo(storageVolumes, { namespace, name })),
-  ];
+function isNewReplica(instance: Instance | undefined): boolean {
+  return (
+    instance !== undefined && instance.status?.member === undefined && findOwningSet(instance) !== undefined
+  );
+}
+
+/** Returns what the object keeps from being deleted. */
+function listHeld(object: KubernetesObject): readonly string[] {
+  const found = findReferences(object, ({ deletion }) => deletion === 'block');
+  return [...new Set(found.flatMap(({ targets }) => targets.map((target) => referenceTo(target, target))))];
 }
 
 function nameReservation({ network, address }: Reservation): string {
@@ -137,8 +130,4 @@ function nameReservation({ network, address }: Reservation): string {
 
 function nameDefaultHwaddr(reservation: Reservation): string {
   return `default ${nameReservation(reservation)}`;
-}
-
-export function nameInstance(instance: Instance): string {
-  return `instance ${keyOf(instance)}`;
 }

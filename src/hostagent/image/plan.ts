@@ -1,11 +1,7 @@
 import { findCondition } from '../../api/conditions.ts';
 import type { Image } from '../../api/generated/image.ts';
-import {
-  importerOf,
-  isRefreshWanted,
-  permanentFailureNote,
-  holdersOf,
-} from '../../api/image/image-source.ts';
+import { importerOf, isRefreshWanted, holdersOf } from '../../api/image/image-source.ts';
+import { saysRejected } from '../../api/legacy-messages.ts';
 
 /** This member's next action for one image. */
 export type ImagePlan = 'fetch' | 'import' | 'keep' | 'nothing' | 'remove';
@@ -51,5 +47,5 @@ export function isUpdateDue(image: Image, memberName: string, nowMs: number, int
 
 function isWorthRetrying(status: Image['status']): boolean {
   const last = findCondition(status, 'UpToDate');
-  return last !== undefined && last.status !== 'True' && !last.message.endsWith(permanentFailureNote);
+  return last !== undefined && last.status !== 'True' && !(status?.updateRejected ?? saysRejected(last));
 }

@@ -14,6 +14,7 @@ import { readImageQuota } from './image-quota.ts';
 import type { StoredImage } from './image-store.ts';
 import { addImage, holdArrival, longestImportMs, type ImportDeps, renewWithSize } from './import-image.ts';
 import { isUpdateDue } from './plan.ts';
+import { PermanentFailure } from './rejected-sources.ts';
 import { describeContent } from './report-image.ts';
 
 export interface UpdateDeps extends ImportDeps {
@@ -62,6 +63,7 @@ async function bringNewest(
   using arrival = holdArrival(arrivals);
   let newer: StoredImage | undefined;
   let saying: ConditionText;
+  let updateRejected: boolean | undefined;
   try {
     const checkSize = renewWithSize(deadline, await readImageQuota(deps.clusterApi, stored, deadline.signal));
     const source = await openSource(stored, undefined, notify, deadline.signal);
@@ -75,17 +77,24 @@ async function bringNewest(
   } catch (error) {
     signal.throwIfAborted();
     saying = { status: 'False', reason: 'UpdateFailed', message: describeError(error) };
+    updateRejected = error instanceof PermanentFailure;
   }
-  if ((await report(deps, stored, { saying, newer }, signal)) && saying.reason !== 'Newest') {
+  if ((await report(deps, stored, { saying, newer, updateRejected }, signal)) && saying.reason !== 'Newest') {
     events.record(stored, saying.status === 'True' ? 'Normal' : 'Warning', saying.reason, saying.message);
   }
+}
+
+interface UpdateResult {
+  readonly saying: ConditionText;
+  readonly newer: StoredImage | undefined;
+  readonly updateRejected: boolean | undefined;
 }
 
 /** Reports the result of an update. Returns false if the Image was deleted or replaced, or its spec has changed. */
 async function report(
   deps: UpdateDeps,
   { metadata, spec }: Image,
-  { saying, newer }: { readonly saying: ConditionText; readonly newer: StoredImage | undefined },
+  { saying, newer, updateRejected }: UpdateResult,
   signal: AbortSignal,
 ): Promise<boolean> {
   const { clock, clusterApi, memberName } = deps;
@@ -101,6 +110,7 @@ async function report(
       ...draft.status,
       checkedAt: formatTimestamp(clock.now()),
       refreshed: spec.refresh,
+      updateRejected,
       // The other members have the old version. They fetch the new one from here, and then add their entries again.
       ...(newer && { ...describeContent(newer), members: [{ name: memberName, state: 'Ready' }] }),
     };

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import type { Instance } from '../../api/generated/instance.ts';
+import { findStartBlocker } from '../../api/instance/start-blocker.ts';
 import { uidOf } from '../agent-tools.ts';
 import type { DeviceSpec, DeviceTrouble, Attachment } from '../device/driver.ts';
 import type { InstanceStep } from './driver.ts';
@@ -157,11 +158,10 @@ async function prepareStart(
   signal: AbortSignal,
 ): Promise<DeviceTrouble | InstanceStep | undefined> {
   const { devices, isProtectedFromStart } = parts;
-  if (isProtectedFromStart) {
-    const message = 'security.protectedFromStart prevents it from starting';
-    return { reason: 'ProtectedFromStart', message };
-  }
-  if (pass.inputs?.problem !== undefined) return pass.inputs.problem;
+  // Its dependencies are awaited below, which a restart after a crash skips.
+  const facts = { isProtectedFromStart, problem: pass.inputs?.problem, hasDependency: () => true };
+  const blocker = findStartBlocker(pass.stored, facts);
+  if (blocker !== undefined) return blocker;
   const waitMs = deps.bootOrder.waitMs(uidOf(pass.stored));
   if (waitMs > 0) {
     pass.plan = { steps: [], wait: { reason: 'Queued', ms: waitMs } };

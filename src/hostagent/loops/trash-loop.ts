@@ -5,6 +5,7 @@ import { listDiscards, straysOf } from '../../api/healing/strays.ts';
 import { readyCondition } from '../../api/report-condition.ts';
 import { keyOf } from '../../api/resource.ts';
 import { nameDiskOf } from '../../api/storage/disk-names.ts';
+import { poolHas } from '../../api/storage/driver-capabilities.ts';
 import { isStrayItem } from '../../api/storage/trash.ts';
 import { mergeKeys, ownKeys, periodicKeys, relatedKeys, type KeyStream } from '../../runtime/key-stream.ts';
 import type { WorkQueue } from '../../runtime/work-queue.ts';
@@ -20,9 +21,6 @@ import { Trash } from '../trash/trash.ts';
 import { queueOf } from './loop.ts';
 
 const measureEveryMs = 10_000;
-
-/** The other drivers need several slow commands for it, so their pools are measured that often only while they have items. */
-const cheapDrivers = ['btrfs', 'dir'];
 
 /** The loops that keep, measure, rename and erase the disks in the trash, and that drop them when a pool is short of space. */
 export function createTrashLoops(
@@ -78,7 +76,7 @@ export function createTrashLoops(
     ...listOwn().map(({ spec }) => spec.pool),
     ...pools
       .list()
-      .filter((one) => cheapDrivers.includes(one.spec.driver) && findPart(keyOf(one))?.state === 'Created')
+      .filter((one) => poolHas(one, 'cheapUsage') && findPart(keyOf(one))?.state === 'Created')
       .map(keyOf),
   ];
   const itemKeys = (): KeyStream =>

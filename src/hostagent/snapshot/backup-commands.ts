@@ -2,11 +2,11 @@ import { finished } from 'node:stream/promises';
 import type { Instance } from '../../api/generated/instance.ts';
 import type { Profile } from '../../api/generated/profile.ts';
 import { expandPresent } from '../../api/instance/expand-instance.ts';
-import { keyBeside, keyOf } from '../../api/resource.ts';
+import { keyBeside, keyOf, parseKey } from '../../api/resource.ts';
+import { TenantText } from '../../api/tenant-text.ts';
 import { createDeadline } from '../../base/deadline.ts';
 import { describeError } from '../../base/describe-error.ts';
 import { orAborted } from '../../base/or-aborted.ts';
-import { quoteText } from '../../base/plain-line.ts';
 import { Turns } from '../../base/turns.ts';
 import type { Informer } from '../../runtime/informer.ts';
 import type { WorkResult } from '../../runtime/work-queue.ts';
@@ -28,6 +28,11 @@ export interface BeforeResult {
   readonly hasRun?: true;
   /** Why the instance must not be captured. */
   readonly failure?: string;
+}
+
+interface CommandFailure {
+  readonly outcome: string;
+  readonly output: TenantText;
 }
 
 interface BackupCommandsDeps extends Pick<AgentTools, 'clock' | 'events'> {
@@ -75,13 +80,20 @@ export class BackupCommands {
       if (after !== undefined)
         await pending.put(name, { key: keyOf(instance), uid: uidOf(instance), words: after, timeoutSeconds });
       if (before === undefined) return {};
-      const failure = await this.#run(name, { words: before, timeoutSeconds }, signal).catch(
-        (error: unknown) => `could not be run: ${describeError(error)}`,
-      );
+      const { namespace = '' } = instance.metadata;
+      // The error may come from the agent in a VM.
+      const failure = await this.#run(
+        name,
+        { key: keyOf(instance), words: before, timeoutSeconds },
+        signal,
+      ).catch((error: unknown) => ({
+        outcome: 'could not be run',
+        output: new TenantText(describeError(error), namespace),
+      }));
       signal.throwIfAborted();
       if (failure === undefined) return { hasRun: true };
-      const message = `backup.before of instance ${instance.metadata.name} ${failure}`;
-      events.record(instance, 'Warning', 'BackupCommandFailed', message);
+      const message = `backup.before of instance ${instance.metadata.name} ${failure.outcome}`;
+      events.record(instance, 'Warning', 'BackupCommandFailed', failure.output.appendTo(message, instance));
       return continueOnError === true ? {} : { failure: message };
     });
   }
@@ -123,8 +135,9 @@ export class BackupCommands {
       if (observed?.state !== 'Running' || observed.isFrozen) return false;
       const failure = await this.#run(name, command, signal).catch(() => false as const);
       if (failure === false) return false;
-      const message = `backup.after of instance ${instance.metadata.name} ${failure ?? ''}`;
-      if (failure !== undefined) events.record(instance, 'Warning', 'BackupCommandFailed', message);
+      const message = `backup.after of instance ${instance.metadata.name} ${failure?.outcome ?? ''}`;
+      if (failure !== undefined)
+        events.record(instance, 'Warning', 'BackupCommandFailed', failure.output.appendTo(message, instance));
     }
     await pending.remove(name);
     return true;
@@ -133,9 +146,9 @@ export class BackupCommands {
   /** Returns how the command failed, with the end of its output, or undefined. Rejects if it was not run to its end or timeout. */
   async #run(
     name: string,
-    { words, timeoutSeconds }: Omit<PendingCommand, 'key' | 'uid'>,
+    { key, words, timeoutSeconds }: Omit<PendingCommand, 'uid'>,
     signal: AbortSignal,
-  ): Promise<string | undefined> {
+  ): Promise<CommandFailure | undefined> {
     const { clock, instances } = this.#deps;
     using deadline = createDeadline(clock, timeoutSeconds * 1_000, 'starting the command', signal);
     const session = await instances.open(
@@ -149,8 +162,10 @@ export class BackupCommands {
       stream.on('data', (chunk: Buffer) => (output = `${output}${chunk.toString()}`.slice(-maxOutputChars)));
       return finished(stream, { writable: false }).catch(() => undefined);
     });
-    const describe = (what: string): string =>
-      output.trim() === '' ? what : `${what}: ${quoteText(output, maxOutputChars)}`;
+    const describe = (outcome: string): CommandFailure => ({
+      outcome,
+      output: new TenantText(output, parseKey(key).namespace ?? ''),
+    });
     try {
       const code = await session.ended;
       await orAborted(Promise.all(streams), deadline.signal).catch(() => undefined);

@@ -9,6 +9,7 @@ import type { Instance } from '../../api/generated/instance.ts';
 import type { Network } from '../../api/generated/network.ts';
 import type { Profile } from '../../api/generated/profile.ts';
 import { clusters, instances, networks, profiles } from '../../api/generated/resources.ts';
+import { unacceptedAnnotation } from '../../api/instance/awaited-grant.ts';
 import { type Denial, type HostGrant, describeDenied } from '../../api/instance/host-access.ts';
 import { clusterName, defaultNamespace, mastersGroup } from '../../api/names.ts';
 import {
@@ -52,7 +53,7 @@ export async function grantNew(
   profile?: readonly [Profile, Profile],
 ): Promise<void> {
   if (!isGranting(call, call.namespace)) return;
-  const stored = await listShownProfiles(call);
+  const stored = await listTrustedProfiles(call);
   const [formerly = stored, known = stored] = profile?.map((one) => [one, ...stored]) ?? [];
   await addGrants(call, (cluster) =>
     changes.map(([before, after]) => {
@@ -67,10 +68,15 @@ export async function grantNew(
   }
 }
 
-/** In a project that shares profiles, an administrator sees the originals. A tenant may have written one of the same name. */
-async function listShownProfiles(call: Call): Promise<readonly Profile[]> {
+/** Returns the profiles whose requests an administrator has written. In a project that shares profiles, those are the originals. */
+async function listTrustedProfiles(call: Call, known: readonly Profile[] = []): Promise<readonly Profile[]> {
   const isShared = isSharing(await findObject(call, namespaces, call.namespace), 'profiles');
-  return listObjects(isShared ? { ...call, namespace: defaultNamespace } : call, profiles);
+  const all = await listObjects(isShared ? { ...call, namespace: defaultNamespace } : call, profiles);
+  return all.filter(
+    ({ metadata, spec }) =>
+      metadata.annotations?.[unacceptedAnnotation] === undefined ||
+      known.some((one) => one.metadata.name === metadata.name && isDeepStrictEqual(one.spec, spec)),
+  );
 }
 
 /** The target of a copy takes the settings for an administrator's own request, and may grant them. */
@@ -108,7 +114,8 @@ export async function grantLike(call: Call, original: Instance, copy: Instance):
   if (!isGranting(call, namespace)) return;
   // What the original was refused comes from the profiles that it really has, including a tenant's.
   const here = await listObjects({ ...call, namespace: original.metadata.namespace ?? '' }, profiles);
-  const there = await listShownProfiles({ ...call, namespace });
+  const used = here.filter(({ metadata }) => instanceProfiles(original.spec).includes(metadata.name));
+  const there = await listTrustedProfiles({ ...call, namespace }, used);
   await addGrants(call, (cluster) => {
     const refused = listUngranted(cluster, original, here);
     return [[copy, listUngranted(cluster, copy, there).filter((one) => !isAmong(one, refused))]];

@@ -12,6 +12,7 @@ import { userKeyRules } from '../../lxd/network-settings.ts';
 import { patchSpec } from '../../lxd/translate-config.ts';
 import { showConfig, writeConfig } from '../../lxd/views/config-view.ts';
 import { guardOf, readSpellings, withSpellings } from '../../lxd/views/spellings.ts';
+import { followRename } from '../../runtime/follow-rename.ts';
 import type { Body } from '../body.ts';
 import type { Call, RouteGroup } from '../call.ts';
 import { pathOf, replyWithList, widenToAllProjects } from '../collection.ts';
@@ -109,6 +110,11 @@ async function renameAcl(call: Call): Promise<Reply> {
     await discard(call, networkACLs, renamed);
     throw error;
   });
+  await followRename(
+    call.clusterApi,
+    { from: { ...acl.metadata, kind: networkACLs.kind }, to: name },
+    call.signal,
+  );
   return created(pathOf(['network-acls', name], call.namespace));
 }
 

@@ -10,6 +10,7 @@ import type { NetworkState } from '../../api/network/network-state.ts';
 import { addressesOfPort, admitsNamespace, spansMembers } from '../../api/network/network.ts';
 import { resourcePath } from '../../api/resource.ts';
 import { patchSpec } from '../../lxd/translate-config.ts';
+import { followRename } from '../../runtime/follow-rename.ts';
 import { requestOnce } from '../../runtime/request.ts';
 import { waitForVerdict, waitUntil } from '../../runtime/wait-for.ts';
 import type { Call, RouteGroup } from '../call.ts';
@@ -222,6 +223,7 @@ async function renameNetwork(given: Call): Promise<Reply> {
     await removeAndWait(call, networks, renamed);
     throw error;
   }
+  await followRename(call.clusterApi, { from: { kind: networks.kind, name: before }, to: name }, call.signal);
   return created(pathOf(['networks', name]));
 }
 

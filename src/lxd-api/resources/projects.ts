@@ -34,6 +34,7 @@ import { nameInPool } from '../../api/storage/name-in-pool.ts';
 import { valueAt } from '../../base/json-object.ts';
 import type { Values } from '../../lxd/lxd-objects.ts';
 import { mergeDiff } from '../../runtime/commit.ts';
+import { followRename } from '../../runtime/follow-rename.ts';
 import type { Call, RouteGroup } from '../call.ts';
 import { pathOf, replyWithList } from '../collection.ts';
 import { blankFirstProfile } from '../instances/first-profile.ts';
@@ -250,6 +251,8 @@ async function renameProject(call: Call): Promise<Reply> {
           metadata: { ...stored.metadata, annotations: { ...profile.metadata.annotations } },
           spec: profile.spec,
         }));
+      const from = { kind: namespaces.kind, name: project.namespace.metadata.name };
+      await followRename(lasting.clusterApi, { from, to: name }, lasting.signal);
       await removeAndWait(lasting, namespaces, project.namespace);
     },
   });

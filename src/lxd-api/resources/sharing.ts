@@ -29,10 +29,19 @@ export async function followSharing(call: Call, { method, path }: Route): Promis
     for (const one of sharedKinds) if (isSharing(namespace, one)) await waitForCopies(call, one, true);
   if (isOfVolume) return sharesVolumes(namespace) ? inDefault(call) : call;
   if (kind === undefined || !isSharing(namespace, kind)) return call;
+  if (kind === 'profiles' && (await concernsOwnProfile(call, method, path))) return call;
   // A tenant may not read the originals in the default project, so its reads use the copies in its own project.
   const isTenantRead =
     method === 'GET' && (await listIfAllowed(inDefault(call), resources[kind])) === undefined;
   return isTenantRead ? call : inDefault(call);
+}
+
+/** A project's own profile takes the place of a shared one of its name, so that is the one to show and to change. */
+async function concernsOwnProfile(call: Call, method: string, path: string): Promise<boolean> {
+  const own = ((await listIfAllowed(call, profiles)) ?? []).filter((one) => originalOf(one) === undefined);
+  return path === '/profiles'
+    ? method === 'GET' && own.length > 0
+    : own.some(({ metadata }) => metadata.name === call.param('name'));
 }
 
 /** Operations stay in the client's project, whose events it listens to. */

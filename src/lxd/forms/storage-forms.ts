@@ -1,5 +1,6 @@
 import type { StoragePoolSpec } from '../../api/generated/storage-pool.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
+import { driverHas } from '../../api/storage/driver-capabilities.ts';
 import { atKey, KeyError } from '../key-error.ts';
 import type { Values } from '../lxd-objects.ts';
 import { readPoolSettings } from '../pool-settings.ts';
@@ -74,7 +75,7 @@ function splitSource(
   if (source === '' || isDefault) return { settings };
   const shared = sharedSources.get(driver);
   if (shared !== undefined) return { settings: { [shared]: source, ...settings } };
-  const namesExisting = ['lvm', 'zfs'].includes(driver) && !source.startsWith('/');
+  const namesExisting = driverHas(driver, 'namedSource') && !source.startsWith('/');
   return { source, settings: { ...(namesExisting && { 'source.take_over': 'true' }), ...settings } };
 }
 

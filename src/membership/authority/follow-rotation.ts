@@ -89,7 +89,10 @@ async function report(
   const edited = await editOwnStatus(
     clusterApi,
     { name: config.name, fieldManager: 'muster-authority' },
-    (status) => void setCondition(status, { type: memberRotationCondition, ...saying }, clock.now()),
+    (status) => {
+      status.rotationID = viewOf(exchange).id;
+      setCondition(status, { type: memberRotationCondition, ...saying }, clock.now());
+    },
     signal,
   );
   return edited !== undefined;

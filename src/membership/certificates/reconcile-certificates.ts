@@ -113,6 +113,7 @@ async function look(
       if (isNews) news.push(saying);
     };
     report(memberCondition, own);
+    status.customCertificateSha256 = shown.fingerprint;
     if (custom !== undefined) report(customCondition, custom);
     else status.conditions = status.conditions?.filter(({ type }) => type !== customCondition);
   };

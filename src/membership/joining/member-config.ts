@@ -1,5 +1,6 @@
 import type { Network } from '../../api/generated/network.ts';
 import type { StoragePool } from '../../api/generated/storage-pool.ts';
+import { driverHas } from '../../api/storage/driver-capabilities.ts';
 import type { MemberConfigEntry, MemberConfigQuestion } from '../client/join-protocol.ts';
 
 export interface MemberConfigTargets {
@@ -94,7 +95,7 @@ export function networkMembersWith(
 /** Returns a member's settings for a pool. Disk-based pools always include `source`, as the joining host's may differ. */
 function describePoolPart({ spec }: StoragePool, member: string): PoolMember | undefined {
   const part = findEntry(spec.members, member);
-  return ['btrfs', 'lvm', 'zfs'].includes(spec.driver) ? { name: member, source: '', ...part } : part;
+  return driverHas(spec.driver, 'loopFile') ? { name: member, source: '', ...part } : part;
 }
 
 function questionsOf<T>(

@@ -11,9 +11,10 @@ import type { Store } from '../../consensus/store/store.ts';
 import { isAborted, pause } from '../../runtime/backoff.ts';
 import type { ClusterApi } from '../../runtime/cluster-api.ts';
 import { followChanges, type Changes } from '../../runtime/follow-changes.ts';
+import { fieldManager } from '../../runtime/follow-rename.ts';
 import type { Informer } from '../../runtime/informer.ts';
 import { editOwnStatus } from '../edit-own-status.ts';
-import { fieldManager, renameReferences, type RenamingDeps } from './rename-references.ts';
+import { renameReferences, type RenamingDeps } from './rename-references.ts';
 
 export interface NameDeps extends RenamingDeps {
   readonly store: Pick<Store, 'readBarrier'>;

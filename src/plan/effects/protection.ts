@@ -26,6 +26,7 @@ import { healableCondition } from '../../api/healing/run-lease.ts';
 import { isCopiedIn, freshCondition } from '../../api/healing/standby.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
 import { type Resource, keyBeside, keyOf, type ObjectName } from '../../api/resource.ts';
+import { poolHas } from '../../api/storage/driver-capabilities.ts';
 import type { StoreView } from '../../apiserver/admission/store-view.ts';
 import { mentions } from '../../apiserver/builtin-controllers/ownership-index.ts';
 import { prefixOf } from '../../apiserver/registry/storage-key.ts';
@@ -120,7 +121,7 @@ function followCopies(scenario: Scenario): void {
     const attached = volumesOf(expandIn(view, foreseeCopy(operation, original)).devices);
     const shared = volumesOf(expandIn(view, original).devices).find((name) => {
       const pool = view.get(storageVolumes, { ...metadata, name })?.spec.pool ?? '';
-      return attached.includes(name) && view.get(storagePools, { name: pool })?.spec.driver !== 'cephfs';
+      return attached.includes(name) && !poolHas(view.get(storagePools, { name: pool }), 'multiMount');
     });
     if (shared !== undefined) noteRisk(scenario, original, describeSharing(original, shared));
   }

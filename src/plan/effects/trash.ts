@@ -10,6 +10,7 @@ import {
 } from '../../api/generated/resources.ts';
 import type { TrashItem } from '../../api/generated/trash-item.ts';
 import { findRootDisk } from '../../api/instance/root-disk.ts';
+import { poolHas } from '../../api/storage/driver-capabilities.ts';
 import {
   type StorageQuota,
   chooseDrops,
@@ -69,12 +70,15 @@ function estimateNeed(view: StoreView, disk: Disk, member: string | undefined): 
     return { leastBytes: bytes, mostBytes: bytes };
   }
   const limitBytes = size === undefined ? Infinity : parseBytes(size);
-  // Only a dir pool has no clones.
-  const isDir = (pool?.spec.driver ?? 'dir') === 'dir';
+  const hasClones = poolHas(pool, 'clones');
   const source = findOriginal(view, disk);
   if (source !== undefined) {
     const from = findPool(view, source) ?? '';
-    if (!isDir && from === pool?.metadata.name && source.status?.member === (member ?? source.status?.member))
+    if (
+      hasClones &&
+      from === pool?.metadata.name &&
+      source.status?.member === (member ?? source.status?.member)
+    )
       return { leastBytes: 0, mostBytes: 0 };
     // The store does not have the size of a disk, but it is no larger than all that its pool holds.
     const { usedBytes = Infinity } = findPart(view, from, source.status?.member) ?? {};
@@ -82,7 +86,7 @@ function estimateNeed(view: StoreView, disk: Disk, member: string | undefined): 
   }
   const name = isVolume(disk) ? disk.spec.from?.name : disk.spec.image;
   const { sizeBytes = 0 } = view.get(images, { ...disk.metadata, name: name ?? '' })?.status ?? {};
-  return { leastBytes: isDir ? sizeBytes : 0, mostBytes: unpackFactor * sizeBytes };
+  return { leastBytes: hasClones ? 0 : sizeBytes, mostBytes: unpackFactor * sizeBytes };
 }
 
 /** Returns the instance or volume whose snapshot the new disk copies. */

@@ -10,6 +10,7 @@ import { holdersOf } from '../../api/image/image-source.ts';
 import { sortByPriority, type BootOf } from '../../api/instance/boot-sequence.ts';
 import { hasCompleted, type FindDependency } from '../../api/instance/dependencies.ts';
 import { shouldRun } from '../../api/instance/should-run.ts';
+import type { StartBlocker } from '../../api/instance/start-blocker.ts';
 import { keyOf } from '../../api/resource.ts';
 import { isDeleting } from '../finalizers.ts';
 import { quorumOf } from '../member/role-view.ts';
@@ -27,6 +28,7 @@ export interface FailureDeps {
   readonly findPlace: FindPlace;
   readonly evaluateHealable: (instance: Instance) => ConditionText | undefined;
   readonly bootOf: BootOf;
+  readonly startBlockerOf: (instance: Instance) => StartBlocker | undefined;
   readonly findDependency: FindDependency;
   readonly requiresFencing: () => boolean;
   readonly fenceDevicesOf: (member: string) => readonly FenceDevice[];
@@ -156,6 +158,10 @@ function findOutcome(
   const { disk, member: to } = place;
   if (disk === 'Image' && !hasImageSource(deps.imageOf(instance), away))
     return { ...down('NoImageReplica', `no other member has its image ${instance.spec.image ?? ''}`), to };
+  const blocker = deps.startBlockerOf(instance);
+  // `followDependencies` reports a missing dependency.
+  if (blocker !== undefined && blocker.reason !== 'WaitingForDependency' && shouldRun(instance))
+    return { ...down(blocker.reason, `it would not start: ${blocker.message}`), to };
   const copiedAt = disk === 'Standby' ? instance.status?.standby?.copy?.at : undefined;
   return { action: 'Heal', to, disk, ...(copiedAt !== undefined && { copiedAt }), message: healable.message };
 }

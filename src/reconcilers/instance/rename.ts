@@ -1,6 +1,5 @@
 import { isTrue } from '../../api/conditions.ts';
 import type { Instance, InstanceStatus } from '../../api/generated/instance.ts';
-import type { NetworkForward } from '../../api/generated/network-forward.ts';
 import type { Snapshot } from '../../api/generated/snapshot.ts';
 import { describeClaim, findClaim } from '../../api/instance/claim.ts';
 import { snapshotFinalizer } from '../../api/names.ts';
@@ -9,7 +8,6 @@ import { isHeirOf } from '../../api/placement/is-heir-of.ts';
 import type { Draft } from '../draft.ts';
 import { isDeleting } from '../finalizers.ts';
 import { blocked, settled, type Step } from '../step.ts';
-import { findOwningSet } from '../../api/instance/instance-set.ts';
 
 export interface TakeOverDeps {
   /** Looks up an instance in the same namespace. */
@@ -125,20 +123,4 @@ export function renameSnapshot(
       expiresAt: deletionTimestamp ?? spec.expiresAt,
     },
   };
-}
-
-/** Returns the forward with the new name in those targets that have the former one. */
-export function renameTargets(forward: NetworkForward, former: string, heir: string): NetworkForward {
-  const targets = forward.spec.targets.map((target) =>
-    target.instance === former ? { ...target, instance: heir } : target,
-  );
-  return { ...forward, spec: { ...forward.spec, targets } };
-}
-
-/** Returns the instance with the new name in `spec.boot.after`. A replica follows its set's template instead. */
-export function renameDependency(instance: Instance, former: string, heir: string): Instance {
-  const { boot } = instance.spec;
-  if (boot?.after?.includes(former) !== true || findOwningSet(instance) !== undefined) return instance;
-  const after = [...new Set(boot.after.map((name) => (name === former ? heir : name)))];
-  return { ...instance, spec: { ...instance.spec, boot: { ...boot, after } } };
 }

@@ -2,6 +2,7 @@ import type { DisruptionBudget } from '../../api/generated/disruption-budget.ts'
 import type { Instance, InstanceStatus } from '../../api/generated/instance.ts';
 import type { Member, MemberStatusEvacuationInstance } from '../../api/generated/member.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
+import type { StartBlocker } from '../../api/instance/start-blocker.ts';
 import { defaultNamespace } from '../../api/names.ts';
 import { countMargin, findCost } from '../../api/placement/disruption.ts';
 import type { EvacuationMode } from '../../api/placement/evacuation.ts';
@@ -31,6 +32,7 @@ export interface MaintenanceDeps {
   readonly devicesOf: (instance: Instance) => Devices;
   readonly modeOf: (instance: Instance) => EvacuationMode;
   readonly bootOf: BootOf;
+  readonly startBlockerOf: (instance: Instance) => StartBlocker | undefined;
   readonly findPlace: FindPlace;
   readonly nowMs: () => number;
 }

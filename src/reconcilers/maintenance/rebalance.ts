@@ -156,9 +156,12 @@ function listMovable({ name, allocatable }: Load, deps: RebalanceDeps): readonly
 }
 
 /** A VM that asks for live migration is never restarted for rebalancing. */
-function canMove(instance: Instance, { devicesOf, listShared, modeOf, movesLive }: RebalanceDeps): boolean {
+function canMove(
+  instance: Instance,
+  { devicesOf, listShared, modeOf, movesLive, startBlockerOf }: RebalanceDeps,
+): boolean {
   const [mode, devices] = [modeOf(instance), devicesOf(instance)];
-  if (findTie(instance, mode, devices) !== undefined) return false;
+  if ((findTie(instance, mode, devices) ?? startBlockerOf(instance)) !== undefined) return false;
   if (mode === 'migrate' || !movesLive(instance)) return true;
   const shared = listShared(instance);
   const carried = volumesOf(devices).filter((name) => shared.every(({ metadata }) => metadata.name !== name));

@@ -1,4 +1,5 @@
 import { findActiveMove } from '../../api/instance/claim.ts';
+import { shouldRun } from '../../api/instance/should-run.ts';
 import { evaluateQuorum } from '../../api/placement/evacuation.ts';
 import { findCondition } from '../../api/conditions.ts';
 import type { MaintenanceReview, MaintenanceReviewStatus } from '../../api/generated/maintenance-review.ts';
@@ -89,11 +90,18 @@ function reviewMember(
   const supposed = { ...member, spec: { ...member.spec, evacuated, evacuation: { mode } } };
   const entries = deps.supposing(supposed, () => planMember(supposed, deps, new Round(deps), shownMax));
   return {
-    instances: entries.map(describeEntry),
+    instances: entries.map((entry) =>
+      describeEntry({ ...entry, message: describeOutage(entry, deps) ?? entry.message }),
+    ),
     ...(evacuated && { obstacles: listLeftDown(supposed, entries, deps) }),
     quorumProblem: evacuated ? evaluateQuorum(name, deps.listMembers()).problem : undefined,
     message: `instances affected: ${entries.length}`,
   };
+}
+
+function describeOutage({ action, instance, message }: Entry, deps: ReviewDeps): string | undefined {
+  const blocker = action !== 'Stay' && shouldRun(instance) ? deps.startBlockerOf(instance) : undefined;
+  return blocker && [`it would stay down: ${blocker.message}`, message ?? []].flat().join('; ');
 }
 
 /** Lists the instances that would stay down. One that is stopped because its evacuation mode requests that is not an obstacle. */
@@ -111,7 +119,11 @@ function listLeftDown(member: Member, entries: readonly Entry[], deps: ReviewDep
       const { message = '' } = findCondition(one.status, readyCondition) ?? {};
       return `${keyOf(one)} has not started on ${one.status?.member ?? ''}: ${message}`;
     });
-  return [...staying, ...unstarted].slice(0, shownMax);
+  const unstartable = entries.flatMap((entry) => {
+    const outage = entry.action === 'Move' ? describeOutage(entry, deps) : undefined;
+    return outage === undefined ? [] : `${keyOf(entry.instance)}: ${outage}`;
+  });
+  return [...staying, ...unstarted, ...unstartable].slice(0, shownMax);
 }
 
 function reviewFailure(loss: Loss, deps: ReviewDeps): Plan {

@@ -1,4 +1,5 @@
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
+import { poolHas } from '../../api/storage/driver-capabilities.ts';
 import type { Draft } from '../draft.ts';
 import { settled, type Step } from '../step.ts';
 import type { SharingDeps } from './sharing.ts';
@@ -6,7 +7,7 @@ import type { SharingDeps } from './sharing.ts';
 /** Marks the volumes that every member has to watch. */
 export const scope: Step<Draft<StorageVolume>, Pick<SharingDeps, 'sharedPool'>> = {
   run({ status }, { sharedPool }) {
-    if (sharedPool?.spec.driver === 'cephfs') status.scope = 'Cluster';
+    if (poolHas(sharedPool, 'multiMount')) status.scope = 'Cluster';
     return settled;
   },
 };

@@ -1,30 +1,24 @@
-import { cloudInitIdAnnotation } from '../../api/instance/adoption.ts';
+import { markRules } from '../../api/generated/marks.ts';
+import { identityOf, findByIdentity, markIdentity } from '../../api/identity.ts';
 import type { KubernetesObject, ObjectMeta } from '../../api/meta.ts';
-import { managedByLabel, managedByMuster, spellingsAnnotation } from '../../api/names.ts';
-import { exportedAnnotation } from '../../api/storage/snapshot-content.ts';
-
-/**
- * The Muster labels and annotations that a restored object keeps, because they describe the object. Muster's other keys tie it
- * to a manager that would prune it, or to a past request.
- */
-const keptKeys = new Set([
-  cloudInitIdAnnotation,
-  exportedAnnotation,
-  spellingsAnnotation,
-  'muster.dev/description',
-]);
+import { managedByLabel, managedByMuster } from '../../api/names.ts';
+import type { Facts, Subject } from './restore-plan.ts';
 
 /** The labels and annotations that a restored object keeps. It has no owner. */
 export function carryMetadata(
-  { labels = {}, annotations = {} }: ObjectMeta,
+  { labels = {}, annotations = {}, name: formerName }: ObjectMeta,
   name: string,
   namespace?: string,
 ): ObjectMeta {
+  const isKept = (key: string): boolean => {
+    const { restore = 'keep' } = markRules.get(key) ?? {};
+    return restore === 'keep' || (restore === 'sameName' && name === formerName);
+  };
   const carry = (entries: Record<string, string>): Record<string, string> =>
     Object.fromEntries(
       Object.entries(entries).filter(
         ([key, value]) =>
-          (keptKeys.has(key) || !key.startsWith('muster.dev/')) &&
+          isKept(key) &&
           !(key === managedByLabel && value === managedByMuster) &&
           key !== 'kubernetes.io/metadata.name',
       ),
@@ -43,4 +37,21 @@ export function carryObject<T extends KubernetesObject>(object: T, namespace: st
   const name = kind === 'Namespace' ? namespace : metadata.name;
   const carried = carryMetadata(metadata, name, metadata.namespace === undefined ? undefined : namespace);
   return { ...object, metadata: carried, status: undefined };
+}
+
+/** An instance or volume that takes the place of its original also gets its identity. One that is overwritten keeps its own. */
+export function carryDiskMetadata(
+  { namespace, present }: Facts,
+  { kind, metadata }: Subject,
+  name: string,
+): ObjectMeta {
+  const carried = carryMetadata(metadata, name, namespace);
+  const others = present.filter((one) => one.kind === kind);
+  const isSuccessor =
+    name === metadata.name &&
+    namespace === metadata.namespace &&
+    !findByIdentity(others, identityOf(metadata));
+  const former =
+    others.find((one) => one.metadata.name === name)?.metadata ?? (isSuccessor ? metadata : undefined);
+  return { ...carried, annotations: { ...carried.annotations, ...(former && markIdentity(name, former)) } };
 }

@@ -1,29 +1,22 @@
 import { isDeepStrictEqual } from 'node:util';
-import { configMaps, secrets } from '../../api/builtin.ts';
 import { restoredFromAnnotation } from '../../api/cluster/backup.ts';
 import { hasFeature } from '../../api/cluster/features.ts';
 import { instanceProfiles, instanceType, wantsRunning } from '../../api/defaults.ts';
 import type { Instance, InstanceSpec } from '../../api/generated/instance.ts';
-import {
-  instances,
-  instanceSets,
-  networks,
-  placementGroups,
-  profiles,
-} from '../../api/generated/resources.ts';
+import { instances, instanceSets, profiles } from '../../api/generated/resources.ts';
+import { identityOf, findByIdentity } from '../../api/identity.ts';
 import { cloudInitIdAnnotation } from '../../api/instance/adoption.ts';
 import { listBootDependencies } from '../../api/instance/boot-dependencies.ts';
 import { findClaim, isFinalClaim } from '../../api/instance/claim.ts';
 import { findDefaultHwaddr } from '../../api/instance/device-names.ts';
 import { expandPresent } from '../../api/instance/expand-instance.ts';
-import { listReferences } from '../../api/instance/inputs.ts';
 import { findOwningSet, hasReplica } from '../../api/instance/instance-set.ts';
 import { instanceSetLabel } from '../../api/instance/set-marks.ts';
 import { hwaddrsAnnotation } from '../../api/instance/kept-hwaddrs.ts';
 import { withOwnHardware } from '../../api/instance/machines.ts';
 import { withoutHistory } from '../../api/instance/without-history.ts';
 import type { KubernetesObject, ObjectMeta } from '../../api/meta.ts';
-import { keyOf, type Resource } from '../../api/resource.ts';
+import { keyOf } from '../../api/resource.ts';
 import { findSubvolumeLoss } from '../../api/storage/subvolume-loss.ts';
 import { findObject, selectKind } from '../kinds.ts';
 import {
@@ -37,9 +30,10 @@ import {
   type Adapted,
   type GetProfile,
 } from './adapt-spec.ts';
-import { carryMetadata } from './carry-metadata.ts';
+import { carryDiskMetadata } from './carry-metadata.ts';
 import type { VolumePlanner } from './plan-volumes.ts';
 import { findItem, type Facts, type PlannedDisk } from './restore-plan.ts';
+import { dropMissing, indexTargets, listRequired } from './restore-references.ts';
 
 interface Setting {
   readonly facts: Facts;
@@ -64,7 +58,7 @@ export function planInstance(
   const adapted = adaptIdentity(facts, original, name, getProfile);
   const placed =
     existing === undefined
-      ? place(facts, adapted.spec)
+      ? place(facts, { ...original, spec: adapted.spec })
       : keepFixed(facts, adapted.spec, existing, getProfile);
   checkReferences(facts, name, placed.spec, available);
   const wanted = existing?.status?.member ?? placed.spec.placement?.member;
@@ -94,6 +88,7 @@ export function planInstance(
     ...adapted.notes,
     ...placed.notes,
     ...noteOwner(facts, original, name),
+    ...noteNamesake(facts, original, existing),
     ...noteSubvolumes(facts, original, pool),
   ].map((note) => `instance ${name}: ${note}`);
   return { object, original, item: findItem(facts, original), existing, pool, member, notes };
@@ -121,7 +116,10 @@ function adaptIdentity(facts: Facts, original: Instance, name: string, getProfil
   });
   const key = `${facts.namespace}/${name}`;
   const others = facts.instances.filter((one) => keyOf(one) !== key);
-  if (others.some((one) => keyOf(one) === keyOf(original))) return withoutClaims(spec, getProfile);
+  const living = findByIdentity(facts.instances, identityOf(original.metadata));
+  const isBeside =
+    living === undefined ? others.some((one) => keyOf(one) === keyOf(original)) : keyOf(living) !== key;
+  if (isBeside) return withoutClaims(spec, getProfile);
   // Members of an earlier release ignore the annotation, and need the addresses in the spec.
   if (hasFeature(facts, 'keptMacAddresses')) return withoutTaken(spec, others);
   const hwaddrs = chooseHwaddrs(facts, original, name, getProfile);
@@ -164,6 +162,18 @@ function noteSubvolumes({ contents, pools }: Facts, original: Instance, to: stri
   return loss !== undefined && expandPresent(original, getProfile).security.nesting === true ? [loss] : [];
 }
 
+function noteNamesake(
+  { request }: Facts,
+  { metadata }: Instance,
+  existing: Instance | undefined,
+): readonly string[] {
+  // After a prune or a replacement, that is what the trash is for.
+  if (request.trashItem !== undefined || existing?.metadata.name !== metadata.name) return [];
+  return identityOf(existing.metadata) === identityOf(metadata)
+    ? []
+    : ['the backup is of an earlier instance of that name'];
+}
+
 function noteOwner(
   { contents, present, request }: Facts,
   original: Instance,
@@ -181,15 +191,13 @@ function noteOwner(
     : [`it runs by itself until a set ${owner} has a replica of that name, which then adopts it`];
 }
 
-function place({ request: { to }, members }: Facts, spec: InstanceSpec): Adapted {
-  if (to?.member !== undefined) return { spec: { ...spec, placement: { member: to.member } }, notes: [] };
-  const { member, ...placement } = spec.placement ?? {};
-  if (member === undefined || members.some(({ metadata }) => metadata.name === member))
-    return { spec, notes: [] };
-  return {
-    spec: { ...spec, placement },
-    notes: [`it is no longer pinned to ${member}, which is not a member`],
-  };
+function place(facts: Facts, instance: Instance): Adapted {
+  const { contents, present, request } = facts;
+  const { member } = request.to ?? {};
+  const spec = { ...instance.spec, ...(member !== undefined && { placement: { member } }) };
+  const coming = request.of.kind === 'Namespace' ? contents.objects : [];
+  const { object, notes } = dropMissing({ ...instance, spec }, indexTargets(facts, [...present, ...coming]));
+  return { spec: object.spec, notes };
 }
 
 /**
@@ -242,36 +250,32 @@ function keepFixed(
 }
 
 function checkReferences(
-  { namespace, request }: Facts,
+  facts: Facts,
   name: string,
   spec: InstanceSpec,
   available: readonly KubernetesObject[],
 ): void {
   const expanded = expandPresent({ spec }, (profile) => findObject(available, profiles, profile));
-  const needed: readonly (readonly [Resource<KubernetesObject>, string | undefined])[] = [
-    ...instanceProfiles(spec).map((one) => [profiles, one] as const),
-    ...[...expanded.devices.values()].map(({ nic }) => [networks, nic?.network] as const),
-    ...listReferences(expanded)
-      .filter(({ optional }) => optional !== true)
-      .map((one) => [one.kind === 'Secret' ? secrets : configMaps, one.name] as const),
-    [placementGroups, spec.placement?.placementGroup],
-  ];
-  const missing = needed
-    .filter(([resource, one]) => one !== undefined && findObject(available, resource, one) === undefined)
-    .map(([{ kind }, one = '']) => `${kind} ${one}`);
+  const { namespace, request } = facts;
+  const whole = {
+    ...spec,
+    ...expanded,
+    profiles: instanceProfiles(spec),
+    devices: Object.fromEntries(expanded.devices),
+  };
+  const instance = { kind: instances.kind, metadata: { namespace }, spec: whole };
+  const missing = listRequired(instance, indexTargets(facts, available));
   if (missing.length > 0)
     throw new Error(
-      `instance ${name} needs what namespace ${namespace} lacks: ${[...new Set(missing)].join(', ')}; create that first${request.trashItem === undefined ? ', or restore the whole namespace' : ''}`,
+      `instance ${name} needs what namespace ${namespace} lacks: ${missing.join(', ')}; create that first${request.trashItem === undefined ? ', or restore the whole namespace' : ''}`,
     );
 }
 
-function buildMetadata(
-  { request, namespace }: Facts,
-  original: Instance,
-  name: string,
-  cloudInit: object,
-): ObjectMeta {
-  const { labels = {}, annotations } = carryMetadata(original.metadata, name, namespace);
+function buildMetadata(facts: Facts, original: Instance, name: string, cloudInit: object): ObjectMeta {
+  const { request, namespace } = facts;
+  const { labels: carried = {}, annotations } = carryDiskMetadata(facts, original, name);
+  // It gets this label last, because its set would adopt it at once.
+  const { [instanceSetLabel]: _set, ...labels } = carried;
   // With a new instance ID, cloud-init would run again and replace the SSH host keys.
   const keepsId =
     Object.keys(cloudInit).length > 0 && (name === original.metadata.name || request.isolated === true);

@@ -18,6 +18,7 @@ import { expandPresent } from '../../api/instance/expand-instance.ts';
 import { findRootDisk } from '../../api/instance/root-disk.ts';
 import { restrictionName } from '../../api/names.ts';
 import { nameDiskOf } from '../../api/storage/disk-names.ts';
+import { poolHas } from '../../api/storage/driver-capabilities.ts';
 import { findSource } from '../../api/storage/snapshot-source.ts';
 import { findObject, selectKind } from '../kinds.ts';
 import { listVolumeNames } from './adapt-spec.ts';
@@ -62,7 +63,7 @@ export function findSwapObstacle(
     // CephFS keeps snapshots inside their volume.
     const losesSnapshots = isElsewhere(pairing)
       ? ['Rebuilt', 'Restored'].includes(reason)
-      : findObject(facts.pools, storagePools, pool)?.spec.driver === 'cephfs';
+      : !poolHas(findObject(facts.pools, storagePools, pool), 'separateSnapshots');
     const problem =
       findMisfit(object, pairing, facts) ??
       findMisfit(existing, pairing, facts) ??

@@ -26,6 +26,7 @@ import {
   type PlannedImage,
   type RestorePlan,
 } from './restore-plan.ts';
+import { dropMissing, indexTargets } from './restore-references.ts';
 
 /** Decides what a restore creates and overwrites. Throws if the request does not fit the backup or the cluster. */
 export function planRestore(facts: Facts): RestorePlan {
@@ -55,11 +56,12 @@ export function planRestore(facts: Facts): RestorePlan {
   const last = (isWhole ? selectMissing(facts, kindsAfterDisks) : []).filter(
     ({ kind }) => kind !== networkForwards.kind || facts.namespace === of.namespace,
   );
+  const exists = indexTargets(facts, [...present, ...contents.objects]);
   return {
     first,
     ...withImages,
     volumes: volumes.planned,
-    last,
+    last: last.map((one) => dropMissing(one, exists).object),
     notes: [...notes, ...volumes.notes, ...planned.flatMap((one) => one.notes)],
   };
 }

@@ -5,12 +5,13 @@ import { volumeSpecForImport } from '../../api/formats/export-index.ts';
 import { instances, profiles, restrictions, storageVolumes } from '../../api/generated/resources.ts';
 import type { RestrictionSpec } from '../../api/generated/restriction.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
+import { identityOf } from '../../api/identity.ts';
 import { shouldRun } from '../../api/instance/should-run.ts';
 import { restrictionName } from '../../api/names.ts';
 import { nameInPool } from '../../api/storage/name-in-pool.ts';
 import { findObject, selectKind } from '../kinds.ts';
 import { listVolumeNames } from './adapt-spec.ts';
-import { carryMetadata } from './carry-metadata.ts';
+import { carryDiskMetadata } from './carry-metadata.ts';
 import { findItem, isOnline, listFreeBytes, type Facts, type PlannedDisk } from './restore-plan.ts';
 
 /** Decides, once for each volume of the backup, whether it is created, copied, overwritten or left alone. */
@@ -84,7 +85,12 @@ export class VolumePlanner {
 
   #chooseName(name: string, instance: string): string {
     const { of, to, overwrite = false } = this.#facts.request;
-    const isRenamed = (to?.name ?? of.name) !== of.name;
+    const [original, existing] = [
+      findObject(this.#facts.contents.objects, instances, of.name),
+      findObject(this.#facts.present, instances, instance),
+    ].map((one) => one && identityOf(one.metadata));
+    // An instance that was renamed since gets its own volumes back, and no copies.
+    const isRenamed = (to?.name ?? of.name) !== of.name && original !== existing;
     if (this.#find(name) === undefined || (overwrite && !isRenamed)) return name;
     const base = `${instance}-${name}`.slice(0, 58).replace(/[-.]+$/, '');
     if (overwrite && this.#listUsers(base).some(({ metadata }) => metadata.name === instance)) return base;
@@ -144,7 +150,7 @@ export class VolumePlanner {
       }),
       ...(isolated && { snapshots: undefined }),
     };
-    const metadata = carryMetadata(original.metadata, name, facts.namespace);
+    const metadata = carryDiskMetadata(facts, original, name);
     const object = { apiVersion: original.apiVersion, kind: original.kind, metadata, spec };
     this.planned.push({ object, original, item, existing, pool, member });
   }

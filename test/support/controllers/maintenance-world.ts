@@ -37,6 +37,7 @@ export function buildMaintenanceDeps(
     forwardsIn: () => [],
     devicesOf: ({ spec }) => new Map(Object.entries(spec.devices ?? {})),
     bootOf: ({ spec }) => bootSettings(spec.boot ?? {}),
+    startBlockerOf: () => undefined,
     modeOf: (instance) => evacuationMode(instance, () => undefined),
     findPlace: (_instance, { member, among }) => ({
       kind: 'found',

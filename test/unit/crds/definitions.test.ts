@@ -131,15 +131,6 @@ describe('crds', () => {
       });
     });
   }
-
-  it('lets a profile say what an instance can say', () => {
-    const settings = ['resources', 'config', 'devices'] as const;
-    const [instance, profile] = (['Instance', 'Profile'] as const).map((name) => {
-      const spec = definitions.find(({ kind }) => kind.kind === name)?.kind.schema.properties?.['spec'];
-      return settings.map((key) => spec?.properties?.[key]);
-    });
-    assert.deepEqual(instance, profile);
-  });
 });
 
 interface Node {

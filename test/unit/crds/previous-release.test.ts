@@ -16,6 +16,11 @@ import { previousCommit } from '../../support/bare-hosts/previous-release.ts';
 const harmless: Readonly<Record<string, string>> = {
   'Cluster.spec.upgradeHold': 'it only ends a hold, which needs a leader of this release',
   'Cluster.status.upgradeHold': 'clients compare it with the Members',
+  'Image.status.updateRejected': 'without it, the message is read',
+  'Instance.status.awaitsDefinition': 'without it, the message is read',
+  'Member.status.customCertificateSha256': 'without it, the message is read',
+  'Member.status.rotationID': 'without it, the message is read',
+  'RestorePoint.spec.items.*.identity': 'without it, the name is matched',
   'Network.status.members.*.probeAddress': 'it only describes a tunnel',
   'Network.status.members.*.probing': 'it only describes a tunnel',
   'Network.status.members.*.unreachable': 'it only describes a tunnel',

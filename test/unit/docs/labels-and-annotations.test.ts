@@ -3,7 +3,7 @@ import { globSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 
 import { root } from '../../../scripts/root.ts';
-import { markGuards } from '../../../src/api/access/mark-guards.ts';
+import { markRules } from '../../../src/api/generated/marks.ts';
 import { musterVersion } from '../../../src/api/meta.ts';
 
 const page = 'docs/reference/labels-and-annotations.md';
@@ -11,7 +11,10 @@ const read = (name: string): string => readFileSync(path.join(root, name), 'utf8
 
 describe(page, () => {
   it('lists exactly the names that the source uses', () => {
-    const files = globSync(['{src,web}/**/*.{ts,tsx}', '{crds,manifests}/**/*.yaml'], { cwd: root });
+    const files = globSync(['{src,web}/**/*.{ts,tsx}', '{crds,manifests}/**/*.yaml'], {
+      cwd: root,
+      exclude: ['src/api/generated/marks.ts'],
+    });
     // Not after a dot or a slash: those are resources, API paths and store keys.
     const pattern = /(?<![./])(?:muster\.dev|\$\{musterGroup\})\/([a-z][a-z0-9-]*)/g;
     const used = files.flatMap((file) => [...read(file).matchAll(pattern)].map(([, name]) => name));
@@ -22,6 +25,6 @@ describe(page, () => {
   it('lists exactly the labels and annotations for which admission knows who may write them', () => {
     const [marks = ''] = read(page).split('## Finalizers');
     const listed = [...marks.matchAll(/^\| `(muster\.dev\/[^`]+)`/gm)].map(([, name]) => name);
-    assert.deepEqual(new Set(markGuards.keys()), new Set(listed));
+    assert.deepEqual(new Set(markRules.keys()), new Set(listed));
   });
 });

@@ -117,6 +117,6 @@ describe('the stored record of a clock', () => {
       new FakeClock(Date.UTC(2_037, 0)),
       witnesses,
     );
-    assert.equal(clock.expectedNow(), 1_767_225_605_000);
+    assert.equal(clock.read().skewMs, Date.UTC(2_037, 0) - 1_767_225_605_000);
   });
 });

@@ -285,6 +285,7 @@ describe('planRestore', () => {
         labels: { app: 'shop' },
         annotations: {
           'muster.dev/hwaddrs': JSON.stringify({ eth0: nicHwaddr('uid-web', 'eth0') }),
+          'muster.dev/identity': 'web/uid-web',
           'muster.dev/restored-from': 'web',
         },
       },

@@ -1,7 +1,7 @@
 import { describeCapture } from '../../../src/api/capture/consistency.ts';
 import {
   countPointItems,
-  findPointItem,
+  findRelatedItem,
   sortNewestFirst,
   type PointItem,
 } from '../../../src/api/cluster/restore-point.ts';
@@ -10,6 +10,7 @@ import type { Instance } from '../../../src/api/generated/instance.ts';
 import { operations, restorePoints } from '../../../src/api/generated/resources.ts';
 import type { RestorePoint } from '../../../src/api/generated/restore-point.ts';
 import type { StorageVolume } from '../../../src/api/generated/storage-volume.ts';
+import { identityOf } from '../../../src/api/identity.ts';
 import { buildBackupOperation, referToTarget } from '../../../src/api/operation.ts';
 import { snapshotSources } from '../../../src/api/storage/snapshot-source.ts';
 import { openObject } from '../../api/address.ts';
@@ -34,7 +35,7 @@ type Target = Instance | StorageVolume;
 interface Choice {
   readonly point: RestorePoint;
   readonly item: PointItem;
-  /** The object that has the item's name now. */
+  /** The item's own object, under its present name. */
   readonly existing: Target | undefined;
 }
 
@@ -73,13 +74,14 @@ function askToRestore(choice: Choice): void {
 }
 
 function askToOverwrite(choice: Choice): void {
-  const { point, item } = choice;
-  const shown = nameClearly({ ...point.metadata, name: item.name });
+  const { point, item, existing } = choice;
+  const { name } = existing?.metadata ?? item;
+  const shown = nameClearly({ ...point.metadata, name });
   const replaced =
     item.kind === 'Instance'
       ? 'The instance is stopped, and its settings, disk and volumes are replaced.'
       : 'Its content is replaced.';
-  const write = toRestore(choice, item.name, true);
+  const write = toRestore(choice, name, true);
   askToWrite({
     writes: [write],
     title: `Overwrite ${shown} with ${point.metadata.name}?`,
@@ -106,7 +108,9 @@ function RestoreButtons({ choice }: { readonly choice: Choice }) {
       {existing !== undefined && (
         <Button
           label="Overwrite"
-          whyNot={whyNot ?? findObstacle({ verb: 'patch', resource, namespace, name: item.name })}
+          whyNot={
+            whyNot ?? findObstacle({ verb: 'patch', resource, namespace, name: existing.metadata.name })
+          }
           onPress={() => askToOverwrite(choice)}
         />
       )}
@@ -126,7 +130,7 @@ function Backups({ existing }: { readonly existing: Target }) {
   const { items, isLoaded, refusal } = listObjects(restorePoints, existing.metadata.namespace);
   if (!isLoaded) return <Loading />;
   const rows = sortNewestFirst(items).flatMap((point) => {
-    const item = findPointItem(point, referToTarget(existing));
+    const item = findRelatedItem(point, referToTarget(existing), [existing], 'own');
     if (item === undefined) return [];
     const link = <ObjectLink to={referTo(restorePoints, point)} />;
     return [
@@ -167,11 +171,15 @@ function Contents({ point }: { readonly point: RestorePoint }) {
   if (lists.some(({ isLoaded }) => !isLoaded)) return <Loading />;
   const present = new Map(
     lists.flatMap(({ items }) =>
-      items.map((one) => [`${referToTarget(one).kind}/${one.metadata.name}`, one]),
+      items.flatMap((one) =>
+        [`${referToTarget(one).kind}/${one.metadata.name}`, identityOf(one.metadata)].map(
+          (key) => [key, one] as const,
+        ),
+      ),
     ),
   );
   const rows = point.spec.items
-    .map((item) => ({ point, item, existing: present.get(`${item.kind}/${item.name}`) }))
+    .map((item) => ({ point, item, existing: present.get(item.identity ?? `${item.kind}/${item.name}`) }))
     .toSorted((a, b) => Number(a.existing !== undefined) - Number(b.existing !== undefined))
     .map((choice) => {
       const { item, existing } = choice;

@@ -1,5 +1,7 @@
+import { musterGroup } from '../../../api/meta.ts';
+import { resourceOfKind } from '../../../api/references/find-references.ts';
 import type { PendingWrite, WriteDeps } from '../../admission/admission-rule.ts';
-import { warnOfDependencies } from '../../admission/dependency-warnings.ts';
+import { warnOfDependencies, type MayGet } from '../../admission/dependency-warnings.ts';
 import { warnOfDetaching } from '../../admission/detach-warnings.ts';
 import type { User } from '../../authn/user.ts';
 import { controllersGroup, membersGroup } from '../../../api/names.ts';
@@ -12,6 +14,14 @@ export async function forecastWarnings(
 ): Promise<readonly string[]> {
   const isSystem = user.groups.includes(controllersGroup) || user.groups.includes(membersGroup);
   if (isSystem) return [];
-  const dependencies = [...warnOfDetaching(deps.store, write), ...warnOfDependencies(deps.store, write)];
+  const mayGet: MayGet = ({ kind, name, namespace }) => {
+    const { apiVersion, plural: resource } = resourceOfKind(kind);
+    const right = { verb: 'get', group: apiVersion === 'v1' ? '' : musterGroup, resource, name };
+    return deps.authorizer.decide(user, { ...right, ...(namespace && { namespace }) }).isAllowed;
+  };
+  const dependencies = [
+    ...warnOfDetaching(deps.store, write),
+    ...warnOfDependencies(deps.store, write, mayGet),
+  ];
   return [...((await deps.forecastWrite?.(deps, user, write)) ?? []), ...dependencies];
 }

@@ -1,5 +1,8 @@
-import { clusters, networkForwards, networks } from '../../../api/generated/resources.ts';
+import { clusters } from '../../../api/generated/resources.ts';
 import { namesInstance } from '../../../api/instance/host-access.ts';
+import { findReferences, listFields, listReferringKinds } from '../../../api/references/find-references.ts';
+import type { ReferenceField } from '../../../api/references/reference-field.ts';
+import { asObject, asTexts } from '../../../base/json-object.ts';
 import type { ClusterConnection } from '../../shared/cluster-connection.ts';
 import { listIfAllowed } from './require-existing.ts';
 
@@ -28,30 +31,31 @@ export async function findNameReferences(
       ? [`${said} and does not follow the ${isRename ? 'rename' : 'move'}; add ${toNamespace}/${to} there`]
       : [];
   };
-  const [forwards = [], allNetworks = [], allClusters = []] = await Promise.all([
-    listIfAllowed(connection, networkForwards, namespace),
-    listIfAllowed(connection, networks, namespace),
-    listIfAllowed(connection, clusters, namespace),
-  ]);
-  return [
-    ...forwards
-      .filter(({ spec }) => spec.targets.some(({ instance }) => instance === from))
-      .map(
-        ({ metadata }) =>
-          `NetworkForward ${metadata.name} ${isRename ? `will target ${to}` : `loses its target ${from}`}`,
-      ),
-    ...allNetworks.flatMap(({ metadata, spec: { grants = [], unfilteredInstances = [] } }) => [
-      ...describeLost(
-        `spec.grants of Network ${metadata.name}`,
-        grants.map(({ instances }) => instances),
-      ),
-      ...describeLost(`spec.unfilteredInstances of Network ${metadata.name}`, [unfilteredInstances]),
-    ]),
-    ...allClusters.flatMap(({ spec }) =>
-      describeLost(
-        'spec.hostAccess of the Cluster',
-        spec?.hostAccess?.map(({ instances = [] }) => instances) ?? [],
-      ),
-    ),
-  ];
+  const lines: string[] = [];
+  const isAffected = ({ kinds, path, rename }: ReferenceField): boolean =>
+    // The API warns of the other references to an instance that a user deletes.
+    kinds.includes('Instance') &&
+    path[0] === 'spec' &&
+    (rename === 'warn' || (rename === 'follow' && to !== undefined));
+  for (const resource of listReferringKinds('Instance', isAffected))
+    for (const object of (await listIfAllowed(connection, resource, namespace)) ?? []) {
+      const owner = resource === clusters ? 'the Cluster' : `${object.kind} ${object.metadata.name}`;
+      for (const field of listFields(object.kind, isAffected)) {
+        if (field.rename === 'warn')
+          lines.push(
+            ...describeLost(`${field.path.slice(0, 2).join('.')} of ${owner}`, readLists(object, field.path)),
+          );
+        else if (
+          findReferences(object, (one) => one === field).some(({ targets }) => targets[0]?.name === from)
+        )
+          lines.push(`${owner} ${isRename ? `will target ${to}` : `loses its target ${from}`}`);
+      }
+    }
+  return lines;
+}
+
+/** Returns the lists of names at a path that ends in one. */
+function readLists(value: unknown, [first = '', ...rest]: readonly string[]): readonly (readonly string[])[] {
+  if (rest.length === 0) return [asTexts(value)];
+  return (Array.isArray(value) ? value : [asObject(value)[first]]).flatMap((item) => readLists(item, rest));
 }

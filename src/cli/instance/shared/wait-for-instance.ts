@@ -45,12 +45,21 @@ export async function waitForInstance(
     if (isNews) last = { message, sinceMs: nowMs };
     if (nowMs - last.sinceMs > placementPatienceMs) refuseUnplaced(instance);
     // Work that reports its progress may take any time, as long as it advances.
-    if (isNews && / %| received$/.test(message)) endMs = nowMs + patienceMs;
+    if (isNews && isCopying(instance)) endMs = nowMs + patienceMs;
     if (nowMs > endMs) throw explainPatience(name, message);
     if (isWorthShowing(nowMs - last.sinceMs)) line.show(`${name}: ${message}`);
     return undefined;
   });
   return found;
+}
+
+/** Whether its image or its disk is being fetched, unpacked or moved. */
+function isCopying({ status }: Instance): boolean {
+  const reasons = status?.conditions?.map(({ reason }) => reason) ?? [];
+  return (
+    status?.move !== undefined ||
+    reasons.some((reason) => reason === 'Preparing' || reason.startsWith('Image'))
+  );
 }
 
 function refuseToWait(

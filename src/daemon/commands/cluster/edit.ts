@@ -13,7 +13,7 @@ import { confirmOrAbort, type ConfirmedFlags } from './confirm.ts';
 import { evaluateEdit, type EditableMember, type Edited } from './member-edit.ts';
 import { foundEpochHere } from './new-epoch.ts';
 import { refuseWhenAnswered } from './recover.ts';
-import { requireLog, withStoppedMember, type StoppedMember } from './stopped-member.ts';
+import { requireLog, withStoppedMember, type StoppedMember, NoDatabaseError } from './stopped-member.ts';
 
 /** Changes addresses and roles while the daemon is stopped. */
 export async function editCluster({ dataDir, yes }: ConfirmedFlags): Promise<void> {
@@ -46,7 +46,7 @@ async function readLog(member: StoppedMember): Promise<LogSummary> {
   try {
     return await requireLog(member);
   } catch (error) {
-    if (error instanceof OperatorError && error.message.includes('has no copy of the database')) {
+    if (error instanceof NoDatabaseError) {
       return { configuration: [], lastTerm: 0, lastIndex: 0 };
     }
     throw error;

@@ -48,6 +48,8 @@ export async function withStoppedMember<T>(
   });
 }
 
+export class NoDatabaseError extends OperatorError {}
+
 /** Returns a summary of the Raft log. Throws an `OperatorError` if this member's database is damaged or has no copy. */
 export async function requireLog({
   dataDir,
@@ -62,7 +64,7 @@ export async function requireLog({
   }
   const summary = check.kind === 'empty' ? undefined : await readLogSummary(database);
   if (summary?.configuration.some(({ id, role }) => id === config.id && role !== 'spare') !== true) {
-    throw new OperatorError(
+    throw new NoDatabaseError(
       'this member has no copy of the database; use one of the members that "musterd cluster ' +
         'list-database" lists',
     );

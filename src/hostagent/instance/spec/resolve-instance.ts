@@ -20,6 +20,7 @@ import type { StoragePool } from '../../../api/generated/storage-pool.ts';
 import type { StorageVolume } from '../../../api/generated/storage-volume.ts';
 import { parseBytes } from '../../../api/formats/quantity.ts';
 import { describeNoRootPool } from '../../../api/storage/describe-no-root-pool.ts';
+import { poolHas } from '../../../api/storage/driver-capabilities.ts';
 import type { DeviceSpec, DeviceTrouble, ResolvedDevice } from '../../device/driver.ts';
 import { resolveDisk } from '../../device/disk.ts';
 import { resolveCephfsVolume } from '../../device/cephfs-volume.ts';
@@ -298,7 +299,7 @@ function resolveVolumeDisk(
   const pool = volume && world.getPool(volume.spec.pool);
   const misuse = findVolumeMisuse(disk, volume, isMachine);
   if (misuse !== undefined) return misuse;
-  if (volume !== undefined && pool?.spec.driver === 'cephfs')
+  if (volume !== undefined && pool !== undefined && poolHas(pool, 'multiMount'))
     return resolveCephfsVolume(id, disk, { volume, pool, isMachine, cephConfigFile: world.cephConfigFile });
   // A volume with cluster scope is not resolved here, because its path belongs to another host.
   return resolveVolume(id, disk, volume?.status?.scope === 'Cluster' ? undefined : volume, name);

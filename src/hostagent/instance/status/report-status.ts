@@ -101,6 +101,8 @@ export async function reportStatus(
   const waiting = facts.prepared.isStalled === true ? 'Blocked' : 'Waiting';
   reportReplacement(stored, status, pass.disk, pass.progress === undefined ? waiting : 'Started');
   dateReplacement(stored, status, deps.clock.now());
+  status.awaitsDefinition =
+    (facts.prepared.reason === 'Preparing' && pass.progress === undefined) || undefined;
   say(draft, status, 'Prepared', facts.prepared, clock.now());
   say(draft, status, 'Running', report.running, clock.now());
   // `Serving` needs the feature level, because a member of an earlier release would leave it stale after the instance

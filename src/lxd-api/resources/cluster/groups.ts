@@ -5,6 +5,7 @@ import { clusterGroups, instances, members } from '../../../api/generated/resour
 import { defaultClusterGroup } from '../../../api/names.ts';
 import { keyOf } from '../../../api/resource.ts';
 import { patchSpec } from '../../../lxd/translate-config.ts';
+import { followRename } from '../../../runtime/follow-rename.ts';
 import type { Call, Route } from '../../call.ts';
 import { pathOf, replyWithList } from '../../collection.ts';
 import { changeObject, checkName, getObject, listObjects, requireFreeName } from '../../objects.ts';
@@ -140,6 +141,11 @@ async function renameGroup(call: Call): Promise<Reply> {
   const view = viewGroup(group, await listObjects(call, members));
   const reply = await createGroup(call, name, group.spec?.description, view.members);
   await assign(call, view.name, planMembers(await listObjects(call, members), view.name, []));
+  await followRename(
+    call.clusterApi,
+    { from: { kind: clusterGroups.kind, name: view.name }, to: name },
+    call.signal,
+  );
   await removeAndWait(call, clusterGroups, group);
   return reply;
 }

@@ -2,7 +2,6 @@ import assert from 'node:assert/strict';
 import type { Cluster } from '../../../../src/api/generated/cluster.ts';
 import type { NetworkForward } from '../../../../src/api/generated/network-forward.ts';
 import { findNameReferences } from '../../../../src/cli/instance/shared/find-name-references.ts';
-import { renameTargets } from '../../../../src/reconcilers/instance/rename.ts';
 import { buildNetwork, neverAborted } from '../../../support/build-objects.ts';
 import { MemoryClusterApi } from '../../../support/controllers/memory-cluster-api.ts';
 
@@ -13,13 +12,6 @@ describe('what refers to a renamed instance', () => {
     metadata: { name: 'www', namespace: 'default' },
     spec: { network: 'lan', listenAddress: '10.1.0.1', targets: [{ instance: 'web' }, { instance: 'db' }] },
   };
-
-  it('rewrites only the targets that name it', () => {
-    assert.deepEqual(renameTargets(forward, 'web', 'shop').spec.targets, [
-      { instance: 'shop' },
-      { instance: 'db' },
-    ]);
-  });
 
   it('lists forwards, and the grants that the new name lacks', async () => {
     const cluster: Cluster = {
@@ -41,9 +33,9 @@ describe('what refers to a renamed instance', () => {
     ]);
     const connection = { clusterApi, namespace: 'default', signal: neverAborted };
     assert.deepEqual(await findNameReferences(connection, 'web', 'shop'), [
+      'spec.hostAccess of the Cluster names default/web and does not follow the rename; add default/shop there',
       'NetworkForward www will target shop',
       'spec.unfilteredInstances of Network lan names default/web and does not follow the rename; add default/shop there',
-      'spec.hostAccess of the Cluster names default/web and does not follow the rename; add default/shop there',
     ]);
     assert.deepEqual(await findNameReferences(connection, 'other', 'shop'), []);
   });

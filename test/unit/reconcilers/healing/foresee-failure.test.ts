@@ -40,6 +40,7 @@ function buildDeps(members: string, running: readonly Instance[]): FailureDeps {
       isFull ? { kind: 'none', reason: '', message: 'full' } : { kind: 'found', member: 'b', message: '' },
     supposeLost: (_lost, ask) => ask(() => (isFull = true)),
     evaluateHealable: ({ status }) => findCondition(status, 'Healable'),
+    startBlockerOf: () => undefined,
     findDependency: indexDependencies(running),
     requiresFencing: () => false,
     fenceDevicesOf: () => [],

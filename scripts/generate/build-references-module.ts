@@ -1,0 +1,103 @@
+import { Ajv } from 'ajv';
+import type { ReferenceField } from '../../src/api/references/reference-field.ts';
+import type { KindDefinition, Schema } from './kind-definition.ts';
+
+interface Declaration extends Omit<ReferenceField, 'kinds' | 'path'> {
+  readonly kind?: string | readonly string[];
+  readonly embeds?: 'InstanceSpec' | 'InstanceTemplate' | 'Object';
+}
+
+type Declared = readonly [path: readonly string[], declaration: unknown];
+
+const builtInKinds = ['ConfigMap', 'Namespace', 'Secret', 'ServiceAccount'];
+
+/** `src/api/generated/references.ts`. Throws if a text field lacks a valid `x-muster-ref`. */
+export function buildReferencesModule(kinds: readonly KindDefinition[]): string {
+  const declared = readDeclarations(kinds);
+  const ofSpec = listFields(declared.get('Instance') ?? [], []).filter(({ path }) => path[0] === 'spec');
+  const entries = [...declared].flatMap(([kind, all]) => [
+    `  ${kind}: [`,
+    ...listFields(all, ofSpec).map((field) => `    ${JSON.stringify(field)},`),
+    '  ],',
+  ]);
+  const embedded = [...declared].flatMap(([kind, all]) =>
+    all.filter(([, { embeds }]) => embeds === 'Object').map(([path]) => [kind, path]),
+  );
+  return [
+    '// generated from crds/; do not edit',
+    "import type { ReferenceField } from '../references/reference-field.ts';\n",
+    '/** By kind: the references on which a rename, a deletion or a restore acts. */',
+    'export const referenceFields: Readonly<Record<string, readonly ReferenceField[]>> = {',
+    ...entries,
+    '};\n',
+    '/** By kind: the field that holds a whole object as JSON. */',
+    `export const embeddedObjects: Readonly<Record<string, readonly string[]>> = ${JSON.stringify(Object.fromEntries(embedded))};\n`,
+  ].join('\n');
+}
+
+function listFields(
+  all: readonly (readonly [readonly string[], Declaration])[],
+  ofSpec: readonly ReferenceField[],
+): readonly ReferenceField[] {
+  return all.flatMap(([path, { embeds, kind = [], ...rules }]): readonly ReferenceField[] => {
+    // A template keeps nothing from being deleted; only its replicas do.
+    if (embeds === 'InstanceSpec')
+      return ofSpec.map((one) => ({
+        ...one,
+        path: [...path, ...one.path.slice(1)],
+        ...(one.deletion && { deletion: 'warn' }),
+      }));
+    if (embeds === 'InstanceTemplate')
+      return ofSpec.flatMap(({ kinds, rename, ...one }) =>
+        rename ? { path: [...path, ...one.path], kinds, rename } : [],
+      );
+    return (rules.rename ?? rules.deletion ?? rules.restore)
+      ? [{ path, kinds: [kind].flat(), ...rules }]
+      : [];
+  });
+}
+
+function readDeclarations(kinds: readonly KindDefinition[]) {
+  const known = { enum: [...builtInKinds, ...kinds.map(({ crd }) => crd.spec.names.kind)] };
+  const isValid = new Ajv().compile<Declaration>({
+    type: 'object',
+    additionalProperties: false,
+    oneOf: [{ required: ['kind'] }, { required: ['embeds'] }],
+    properties: {
+      kind: { anyOf: [known, { type: 'array', items: known }] },
+      embeds: { enum: ['InstanceSpec', 'InstanceTemplate', 'Object'] },
+      namespace: { const: 'muster-system' },
+      form: { enum: ['key', 'withKind'] },
+      rename: { enum: ['follow', 'warn'] },
+      deletion: { enum: ['block', 'warn'] },
+      restore: { enum: ['drop', 'note', 'require', 'rewrite'] },
+    },
+  });
+  return new Map(
+    kinds.map(({ file, crd: { spec } }) => {
+      const { properties = {} } = spec.versions[0]?.schema.openAPIV3Schema ?? {};
+      const all = ['spec', 'status']
+        .flatMap((part) => listTexts(properties[part] ?? {}, [part]))
+        .filter(([, declaration]) => declaration !== 'none')
+        .map(([path, declaration]) => {
+          if (isValid(declaration)) return [path, declaration] as const;
+          throw new Error(
+            `${file}: ${path.join('.')} needs a valid x-muster-ref; see "Add a field" in CONTRIBUTING.md`,
+          );
+        });
+      return [spec.names.kind, all] as const;
+    }),
+  );
+}
+
+/** Lists the fields that could hold a name. One with an enum or a format cannot, nor can a condition. */
+function listTexts(schema: Schema, path: readonly string[]): readonly Declared[] {
+  const { additionalProperties, items = additionalProperties, properties = {} } = schema;
+  const isText = schema.type === 'string' && (schema.enum ?? schema.format) === undefined;
+  if (isText || schema['x-kubernetes-preserve-unknown-fields'] === true)
+    return [[path, schema['x-muster-ref']]];
+  if (typeof items === 'object') return listTexts(items, [...path, '*']);
+  return Object.entries(properties).flatMap(([name, one]) =>
+    name === 'conditions' ? [] : listTexts(one, [...path, name]),
+  );
+}

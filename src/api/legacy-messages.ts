@@ -1,0 +1,22 @@
+// Members up to release 0.4.0 state these facts only in a message. Nothing else may read a message's text. The writers keep
+// these words for as long as such a member can be in the cluster, because it reads them too.
+import { permanentFailureNote } from './image/image-source.ts';
+
+interface Said {
+  readonly message: string;
+}
+
+/** Now `status.awaitsDefinition` of an Instance. */
+export function saysNoWork({ message }: Said): boolean {
+  return message === '';
+}
+
+/** Now `status.updateRejected` of an Image. */
+export function saysRejected({ message }: Said): boolean {
+  return message.endsWith(permanentFailureNote);
+}
+
+/** Now `status.rotationID` and `status.customCertificateSha256` of a Member. */
+export function saysFingerprint(said: Said | undefined, fingerprint: string): boolean {
+  return said?.message.includes(fingerprint) === true;
+}

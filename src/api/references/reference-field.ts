@@ -1,0 +1,20 @@
+/** A field that names another object, as `x-muster-ref` declares it in `crds/`. An absent rule means that nothing happens. */
+export interface ReferenceField {
+  /** `*` stands for every entry of a list or a map. */
+  readonly path: readonly string[];
+  /** The kinds that it may name. */
+  readonly kinds: readonly string[];
+  /** The target's namespace, if that is not the object's own. */
+  readonly namespace?: string;
+  /** `key`: the value is NAMESPACE/NAME. `withKind`: the field `kind` beside it chooses among the kinds. */
+  readonly form?: 'key' | 'withKind';
+  /** `follow`: it gets the new name. `warn`: only its owner may change it, so the user is told. */
+  readonly rename?: 'follow' | 'warn';
+  /** `warn`: deleting the target, or naming a missing one, gives a Warning. `block`: the deletion also waits. */
+  readonly deletion?: 'block' | 'warn';
+  /**
+   * If the target is missing, `require` refuses the restore, `drop` removes the field, and `note` tells the user.
+   * `rewrite`: the target is restored too, and the field gets the name that it then has.
+   */
+  readonly restore?: 'drop' | 'note' | 'require' | 'rewrite';
+}

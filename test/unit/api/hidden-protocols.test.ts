@@ -1,0 +1,79 @@
+import assert from 'node:assert/strict';
+import { globSync, readFileSync } from 'node:fs';
+import path from 'node:path';
+import { driverCapabilities } from '../../../src/api/storage/driver-capabilities.ts';
+import { listSchemas } from '../../support/references.ts';
+
+const source = path.join(import.meta.dirname, '../../../src');
+const findFiles = (pattern, exclude = []) =>
+  new Set(
+    globSync('**/*.ts', { cwd: source, exclude }).filter((file) =>
+      pattern.test(readFileSync(path.join(source, file), 'utf8')),
+    ),
+  );
+
+describe('code that reads the text of a message', () => {
+  const allowed = {
+    'what an earlier release has written': ['api/legacy-messages.ts'],
+    "another program's output": [
+      'cli/adopt/old-side.ts',
+      'consensus/engine/database.ts',
+      'hostagent/ceph/plan.ts',
+      'hostagent/git/git-jail.ts',
+      'hostagent/network/bridge/tunnels.ts',
+      'hostagent/storage/content/unpack-image.ts',
+      'hostagent/transfer/peer-rsync.ts',
+      'hostagent/transfer/sync-blocks.ts',
+    ],
+    "an error code, or Kubernetes' own words": ['cli/doctor/read-cluster.ts', 'cli/shared/create-object.ts'],
+    'only to word or show another message': [
+      'apiserver/cel/rules/check-rules.ts',
+      'apiserver/cel/rules/run-rules.ts',
+      'cli/adopt/take-group.ts',
+      'cli/backup/follow-restore.ts',
+      'cli/cluster/rotate-authority.ts',
+      'cli/image/fetch-image.ts',
+      'cli/instance/file.ts',
+      'cli/plan.ts',
+      'cli/shared/format-error.ts',
+      'cli/shared/progress-line.ts',
+      'lxd-api/streams/exec.ts',
+      'manifests/explain-keys.ts',
+      'membership/client/approach-cluster.ts',
+      'plan/answer-plan.ts',
+      'plan/scenario.ts',
+      'reconcilers/transfer/advise.ts',
+      'restore/sources/export-source.ts',
+    ],
+  };
+
+  it('is listed with its reason', () => {
+    const reading =
+      /(message|describeError\(\w+\))\??\.(includes|startsWith|endsWith|match)\(|\.(test|exec)\([\w?.]*message/;
+    assert.deepEqual(findFiles(reading), new Set(Object.values(allowed).flat()));
+  });
+});
+
+describe('the capabilities of storage drivers', () => {
+  it('are declared for every driver that is served', () =>
+    assert.deepEqual(
+      new Set(Object.keys(driverCapabilities)),
+      new Set(listSchemas('StoragePool', ['spec', 'driver']).at(-1)['x-muster-served']),
+    ));
+
+  it("replace comparisons of names, except where a driver's own settings are asked for or translated", () => {
+    const settings = [
+      'cli/doctor/evaluate-cluster.ts',
+      'cli/init/ask-for-pools.ts',
+      'cli/init/interview.ts',
+      'cli/storage.ts',
+      'lxd/translate-pool.ts',
+      'lxd-api/resources/pools.ts',
+      'membership/founding/essential-objects.ts',
+    ];
+    assert.deepEqual(
+      findFiles(/driver [!=]== '|'\]\.includes\([\w.]*driver/, ['hostagent/{device,storage}/**']),
+      new Set(settings),
+    );
+  });
+});
