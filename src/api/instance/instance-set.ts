@@ -80,7 +80,7 @@ export function readTemplateHash({ metadata }: Instance): string | undefined {
   return metadata.labels?.[templateHashLabel];
 }
 
-const sameTemplateAnnotation = 'muster.dev/same-template';
+export const sameTemplateAnnotation = 'muster.dev/same-template';
 
 /** Returns the version of the set's template. A template that has only followed a rename keeps its former version. */
 export function hashTemplate(set: InstanceSet): string {
@@ -101,6 +101,14 @@ export function keepTemplateHashes(set: InstanceSet, renamed: InstanceSet): Inst
     ...set.metadata,
     annotations: { ...set.metadata.annotations, [sameTemplateAnnotation]: [...texts].join() },
   };
+}
+
+/** Returns the annotation with which the set's template is a new version, although it only differs by a former name. */
+export function separateVersion(set: InstanceSet): string {
+  const version = sha256Hex(JSON.stringify(set.metadata)).slice(0, 10);
+  return [[digestTemplate(set.spec.template), version], ...listHashPairs(set)]
+    .map((pair) => pair.join('='))
+    .join();
 }
 
 type Template = InstanceSet['spec']['template'];

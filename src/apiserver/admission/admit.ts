@@ -53,6 +53,7 @@ import {
 } from './snapshot.ts';
 import { admitRepeatedRequest, admitStaleRequest } from './stale-request.ts';
 import { admitStateChange } from './state-change.ts';
+import { admitTemplateVersion } from './template-version.ts';
 import { admitTrashItem } from './trash-item.ts';
 import { admitUnaccepted } from './unaccepted.ts';
 import { admitFinish } from './upgrade-hold.ts';
@@ -118,6 +119,7 @@ const rules: readonly AdmissionRule[] = [
   admitMarks,
   admitMemberChange,
   admitEvacuation,
+  admitTemplateVersion,
   admitInstanceSet,
   admitBootAfter,
   admitEncryption,

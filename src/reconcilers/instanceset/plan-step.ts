@@ -1,3 +1,5 @@
+import { isDeepStrictEqual } from 'node:util';
+import { findCondition } from '../../api/conditions.ts';
 import { formatTimestamp } from '../../api/formats/timestamp.ts';
 import type {
   InstanceSet,
@@ -5,10 +7,17 @@ import type {
   InstanceSetStatusRevision,
 } from '../../api/generated/instance-set.ts';
 import type { Instance } from '../../api/generated/instance.ts';
-import { buildVolumes, hashTemplate, readTemplateHash } from '../../api/instance/instance-set.ts';
+import {
+  buildVolumes,
+  hashTemplate,
+  readTemplateHash,
+  buildReplica,
+  sameTemplateAnnotation,
+} from '../../api/instance/instance-set.ts';
 import { rolloutSettings } from '../../api/instance/rollout.ts';
 import { instanceSetLabel, templateHashLabel } from '../../api/instance/set-marks.ts';
 import { defaultNamespace } from '../../api/names.ts';
+import { findReferences, isDependency } from '../../api/references/find-references.ts';
 import { isDeleting } from '../finalizers.ts';
 import type { Outcome } from '../step.ts';
 import { isProven, waitFor } from './pace.ts';
@@ -66,7 +75,7 @@ export function planStep(set: InstanceSet, surroundings: Surroundings, nowMs: nu
   ];
   return {
     status,
-    batches: [step.writes, scaling.writes, planMissingVolumes(situation)],
+    batches: [step.writes, scaling.writes, planMissingVolumes(situation), planMisnamed(situation)],
     outcome: chooseOutcome(step, scaling.outcome, waitFor(moment, awaited)),
   };
 }
@@ -77,6 +86,21 @@ function planMissingVolumes({ set, kept, hasVolume }: Situation): readonly Write
     .flatMap(({ metadata }) => buildVolumes(set, metadata.name))
     .filter(({ metadata }) => !hasVolume(metadata.name))
     .map((object) => ({ verb: 'create', object }));
+}
+
+/** Replaces the replicas that never got a member, because they came from this template while it had a former name. */
+function planMisnamed({ set, kept }: Situation): readonly Write[] {
+  if (set.metadata.annotations?.[sameTemplateAnnotation] === undefined) return [];
+  const listTargets = (one: Instance) => findReferences(one, isDependency).map(({ targets }) => targets);
+  return kept
+    .filter(
+      ({ status }) =>
+        (status?.member ?? status?.imageDigest) === undefined &&
+        findCondition(status, 'Resolved')?.status === 'False',
+    )
+    .filter((one) => readTemplateHash(one) === hashTemplate(set))
+    .filter((one) => !isDeepStrictEqual(listTargets(one), listTargets(buildReplica(set, one.metadata.name))))
+    .map((object) => ({ verb: 'delete', object, isConditional: true }));
 }
 
 function planScaling(
