@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { restoredByAnnotation } from '../../api/cluster/backup.ts';
 import type { Instance } from '../../api/generated/instance.ts';
-import { clusters } from '../../api/generated/resources.ts';
+import { clusters, profiles } from '../../api/generated/resources.ts';
 import { listUngranted } from '../../api/instance/automatic-grants.ts';
 import { unacceptedAnnotation } from '../../api/instance/awaited-grant.ts';
 import { musterGroup } from '../../api/meta.ts';
@@ -10,6 +10,7 @@ import { listRouteNeeds } from '../../api/network/automatic-grants.ts';
 import { instancePrefix, profilePrefix } from '../quota/prefixes.ts';
 import { metadataOf, withMetadata } from '../registry/metadata-of.ts';
 import type { AdmissionRule } from './admission-rule.ts';
+import { type StoreView, viewStore } from './store-view.ts';
 
 /**
  * An automatic grant covers only what an administrator wrote. This marks what a tenant could otherwise slip into one: a
@@ -17,7 +18,7 @@ import type { AdmissionRule } from './admission-rule.ts';
  */
 export const admitUnaccepted: AdmissionRule = (
   { kind, object, stored, subresource, user },
-  { authorizer },
+  { authorizer, store },
 ) => {
   const isProfile = kind.prefix === profilePrefix;
   if ((!isProfile && kind.prefix !== instancePrefix) || object === undefined || subresource !== undefined)
@@ -25,19 +26,42 @@ export const admitUnaccepted: AdmissionRule = (
   // A profile's spec is a part of an instance's.
   const [before, after] = [stored, object] as unknown as [Instance | undefined, Instance]; // validated before admission
   const marks = before?.metadata.annotations ?? {};
-  const isImporting = restoredByAnnotation in marks && before?.status?.imageDigest === undefined;
-  const isSuspect =
-    (isProfile || isImporting) && !isDeepStrictEqual(before?.spec, after.spec) && needsGrant(after);
+  const isSuspect = isProfile
+    ? !isDeepStrictEqual(before?.spec, after.spec) && listNeeds(after).length > 0
+    : before !== undefined && changesImport(before, after);
   if (!isSuspect && !(unacceptedAnnotation in marks)) return undefined;
   const granting = { verb: 'patch', group: musterGroup, resource: clusters.plural, name: clusterName };
-  if (authorizer.decide(user, granting).isAllowed) return undefined;
+  const isCopy = before === undefined && isCopyOfMarked(after, viewStore(store));
+  if (!isCopy && authorizer.decide(user, granting).isAllowed) return undefined;
   const annotations = { ...after.metadata.annotations, [unacceptedAnnotation]: 'true' };
   return { object: withMetadata(object, { ...metadataOf(object), annotations }) };
 };
 
-function needsGrant(layer: Instance): boolean {
-  return (['container', 'virtual-machine'] as const).some((type) => {
+function changesImport(before: Instance, after: Instance): boolean {
+  const describe = (one: Instance) => [
+    one.metadata.annotations?.[restoredByAnnotation],
+    one.spec.profiles,
+    listNeeds(one),
+  ];
+  const isImporting =
+    before.metadata.annotations?.[restoredByAnnotation] !== undefined &&
+    before.status?.imageDigest === undefined;
+  return isImporting && !isDeepStrictEqual(describe(before), describe(after));
+}
+
+/** A client that copies a profile sends only its settings. */
+function isCopyOfMarked(profile: Instance, view: StoreView): boolean {
+  return view
+    .list(profiles, profile.metadata.namespace)
+    .filter(({ metadata }) => metadata.annotations?.[unacceptedAnnotation] !== undefined)
+    .some(({ spec }) =>
+      isDeepStrictEqual(new Set(listNeeds({ ...profile, spec })), new Set(listNeeds(profile))),
+    );
+}
+
+function listNeeds(layer: Instance): readonly object[] {
+  return (['container', 'virtual-machine'] as const).flatMap((type) => {
     const instance = { ...layer, spec: { ...layer.spec, type } };
-    return listUngranted(undefined, instance, []).length + listRouteNeeds(instance, []).length > 0;
+    return [...listUngranted(undefined, instance, []), ...listRouteNeeds(instance, [])];
   });
 }

@@ -55,10 +55,16 @@ export async function grantNew(
   if (!isGranting(call, call.namespace)) return;
   const stored = await listTrustedProfiles(call);
   const [formerly = stored, known = stored] = profile?.map((one) => [one, ...stored]) ?? [];
+  // A tenant's profile may override a request, and must not be able to take that back once it is granted.
+  const real = [...(profile?.slice(1) ?? []), ...(await listObjects(call, profiles)), ...stored];
   await addGrants(call, (cluster) =>
     changes.map(([before, after]) => {
       const old = before === undefined ? [] : listUngranted(cluster, before, formerly);
-      return [after, listUngranted(cluster, after, known).filter((one) => !isAmong(one, old))];
+      const needed = listUngranted(cluster, after, real);
+      return [
+        after,
+        listUngranted(cluster, after, known).filter((one) => isAmong(one, needed) && !isAmong(one, old)),
+      ];
     }),
   );
   for (const [before, after] of changes) {
