@@ -55,5 +55,11 @@ export function buildMarksPage(marks: Marks, page: string): Promise<string> {
 
 function formatMark([key, { on, guard, copy, restore, meaning }]: Marks[number]): readonly string[] {
   const byRestore = { drop: [], keep: ['restore'], sameName: ['restore under its name'] }[restore];
-  return [`\`${key}\``, on, guard, [...(copy === 'keep' ? ['copy'] : []), ...byRestore].join(', '), meaning];
+  return [
+    `\`${key}\``,
+    on,
+    guard,
+    [...{ drop: [], keep: ['copy'], shared: ['shared copy'] }[copy], ...byRestore].join(', '),
+    meaning,
+  ];
 }

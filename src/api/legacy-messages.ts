@@ -1,4 +1,4 @@
-// Members up to release 0.4.0 state these facts only in a message. Nothing else may read a message's text. The writers keep
+// Members up to release 0.4.0 state these facts only in a message. No other decision may read a message. The writers keep
 // these words for as long as such a member can be in the cluster, because it reads them too.
 import { permanentFailureNote } from './image/image-source.ts';
 

@@ -27,5 +27,5 @@ export class TenantText {
  * host error may be a tenant's, as are the output of a command and the names of files.
  */
 export function withoutTenantText(failure: string): string {
-  return failure.replace(/:? *(?:["`‘]|(?<= )['/<]|(?<=\[\w+\])).*/s, '');
+  return failure.replace(/:? *(?:["`‘]|(?<= )\.?['/<]|(?<=\[\w+\])).*/s, '');
 }

@@ -1,9 +1,11 @@
+import { findFlaw } from '../api/capture/consistency.ts';
+import { identityOf } from '../api/identity.ts';
 import { systemClock } from '../base/clock.ts';
 import { ignoreReasons } from '../api/api-error.ts';
 import { sortNewestFirst } from '../api/cluster/restore-point.ts';
 import type { MaintenanceReviewSpec, MaintenanceReviewStatus } from '../api/generated/maintenance-review.ts';
-import { members, restorePoints } from '../api/generated/resources.ts';
-import { keyBeside } from '../api/resource.ts';
+import { members, restorePoints, instances as instanceResource } from '../api/generated/resources.ts';
+import { keyBeside, keyOf } from '../api/resource.ts';
 import { formatTable } from '../base/format-table.ts';
 import { UsageError } from '../base/usage-error.ts';
 import { reviewMaintenance } from '../runtime/review-maintenance.ts';
@@ -71,15 +73,19 @@ async function readBackupTimes({
   signal,
 }: ClusterConnection): Promise<ReadonlyMap<string, string>> {
   const points = await clusterApi.list(restorePoints, {}, signal).catch(ignoreReasons('NotFound'));
-  return new Map(
-    sortNewestFirst(points?.items ?? [])
-      .toReversed()
-      .flatMap((point) =>
-        point.spec.items
-          .filter(({ kind, missing }) => kind === 'Instance' && missing !== true)
-          .map(({ name }) => [keyBeside(point, name), point.spec.takenAt] as const),
-      ),
-  );
+  const listed = await clusterApi.list(instanceResource, {}, signal).catch(ignoreReasons('Forbidden'));
+  const keys = new Map(listed?.items.map((one) => [keyBeside(one, identityOf(one.metadata)), keyOf(one)]));
+  const times = new Map<string, string>();
+  for (const point of sortNewestFirst(points?.items ?? []).toReversed())
+    for (const { capture, identity, kind, missing, name } of point.spec.items) {
+      const key =
+        identity === undefined || listed === undefined
+          ? keyBeside(point, name)
+          : keys.get(keyBeside(point, identity));
+      if (key !== undefined && kind === 'Instance' && missing !== true && findFlaw(capture) === undefined)
+        times.set(key, point.spec.takenAt);
+    }
+  return times;
 }
 
 function toReport(

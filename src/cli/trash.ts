@@ -125,8 +125,11 @@ async function findPresentName(
   item: TrashItem,
   { overwrite }: RestoreFlags,
 ): Promise<string> {
-  const present = overwrite === true ? await listPresent(connection, item.spec.of) : [];
-  return findByIdentity(present, identityOf(readManifest(item).metadata))?.metadata.name ?? item.spec.of.name;
+  const { of } = item.spec;
+  const present = await listPresent(connection, of);
+  const { name } = findByIdentity(present, identityOf(readManifest(item).metadata))?.metadata ?? of;
+  if (name !== of.name) console.error(`Note: its ${nameSource(of)} is now called ${name}`);
+  return overwrite === true || present.some(({ metadata }) => metadata.name === of.name) ? name : of.name;
 }
 
 /** A script for release 0.4.0 overwrites the instance and then its volume, which must not swap the volume back. */
@@ -190,11 +193,17 @@ async function chooseItem(
         ? ({ kind: 'StorageVolume', name: volume ?? '' } as const)
         : ({ kind: 'Instance', name: instance } as const);
     const present = await listPresent(connection, wanted);
-    const isRelated = (item: TrashItem): boolean => {
+    const relate = (item: TrashItem) => {
       const record = { name: item.spec.of.name, identity: identityOf(readManifest(item).metadata) };
-      return item.spec.of.kind === wanted.kind && relateRecord(record, wanted.name, present) !== undefined;
+      return item.spec.of.kind === wanted.kind ? relateRecord(record, wanted.name, present) : undefined;
     };
-    return own.find(isRelated) ?? refuse(connection, `no disk of ${nameSource(wanted)}`);
+    const item =
+      own.find((one) => relate(one) === 'own') ??
+      own.find((one) => relate(one) === 'namesake') ??
+      refuse(connection, `no disk of ${nameSource(wanted)}`);
+    if (relate(item) === 'namesake')
+      console.error(`Note: ${item.metadata.name} is of an earlier ${nameSource(wanted)}`);
+    return item;
   }
   const isNamed = ({ metadata }: TrashItem): boolean => metadata.name === word;
   const found =

@@ -33,7 +33,7 @@ export function createRenameController(
       throw error;
     };
     if (step === 'finish' && heir !== undefined) {
-      await finish(clusterApi, former, heir, signal).catch(reportRefusal);
+      await finish({ clusterApi, events }, former, heir, signal).catch(reportRefusal);
       events.record(heir, 'Normal', 'Renamed', `has taken over the disk of ${former.metadata.name}`);
       return;
     }
@@ -79,7 +79,7 @@ export function createRenameController(
 
 /** Completes a rename. The former instance is deleted last, so that a new leader can tell from it what is left to do. */
 async function finish(
-  clusterApi: ClusterApi,
+  { clusterApi, events }: Pick<ControllerTools, 'events'> & { readonly clusterApi: ClusterApi },
   { metadata }: Instance,
   { metadata: heir, status: { requestedBy } = {} }: Instance,
   signal: AbortSignal,
@@ -103,6 +103,10 @@ async function finish(
     clusterApi,
     { from: { kind: resource.kind, namespace, name: metadata.name }, to: heir.name },
     signal,
+    {
+      onRefused: (object, { message }) =>
+        events.record(object, 'Warning', 'NotRenamed', `it still names ${metadata.name}: ${message}`),
+    },
   );
   await clusterApi.delete(resource, { namespace, name: metadata.name }, { uid, requestedBy }, signal);
 }

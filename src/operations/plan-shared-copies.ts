@@ -1,8 +1,9 @@
 import { findCondition } from '../api/conditions.ts';
 import type { Image } from '../api/generated/image.ts';
+import { markRules } from '../api/generated/marks.ts';
 import type { Profile } from '../api/generated/profile.ts';
 import { holdersOf } from '../api/image/image-source.ts';
-import { defaultProfile, imageNotesAnnotation, spellingsAnnotation } from '../api/names.ts';
+import { defaultProfile } from '../api/names.ts';
 import { copyOfAnnotation, isImage, isShareable, originalOf } from '../api/sharing.ts';
 import { sha256Hex } from '../base/sha256-hex.ts';
 import { mergeDiff } from '../runtime/commit.ts';
@@ -70,7 +71,7 @@ function buildCopy(
   base: Pick<Shared, 'metadata'> & { readonly status?: object | undefined },
 ): Shared {
   const { apiVersion, kind, metadata } = original;
-  const isCarried = (key: string): boolean => key === spellingsAnnotation || key === imageNotesAnnotation;
+  const isCarried = (key: string): boolean => markRules.get(key)?.copy === 'shared';
   const annotations = Object.fromEntries([
     ...Object.entries(base.metadata.annotations ?? {}).filter(([key]) => !isCarried(key)),
     ...Object.entries(metadata.annotations ?? {}).filter(([key]) => isCarried(key)),

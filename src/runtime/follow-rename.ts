@@ -57,7 +57,8 @@ export async function renameOnce(
       named.length > 0 &&
       !hasFeature((await list(clusters))[0]?.status, 'templateRenames')
     )
-      continue;
+      for (const set of named.splice(0))
+        options.onRefused?.(set, new Error('its template follows a rename only at feature level 6'));
     while (named.length > 0 && options.isOver?.() !== true) {
       const writes = named
         .splice(0, maxAtOnce)

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
+import type { Instance } from '../../src/api/generated/instance.ts';
 import { checkDrift } from '../support/drift/check-drift.ts';
 import { listHostFacts } from '../support/drift/host-facts.ts';
 import { eventually } from '../support/eventually.ts';
@@ -17,16 +18,16 @@ const open = { unfilteredInstances: ['*'] };
 const host = {
   dataDirectory: dataDir,
   logFile: '/tmp/log',
-  run: (script) => Promise.resolve(guest.run(`set +e; ${script}`)),
-  getInstance: (name) => request('GET', `namespaces/default/instances/${name}`),
+  run: (script: string) => Promise.resolve(guest.run(`set +e; ${script}`)),
+  getInstance: (name: string) => request<Instance>('GET', `namespaces/default/instances/${name}`),
   listPids: () => Promise.resolve([]),
 };
 
 // What these share with the other types, such as their rules, is covered by long/drift.test.ts.
 describe('drift of what needs a kernel module or cgroup v2:', () => {
-  const setNic = (nic) =>
+  const setNic = (nic: object | null) =>
     request('PATCH', 'namespaces/default/instances/web', { spec: { devices: { net0: nic } } });
-  const untilAttached = (isWanted) =>
+  const untilAttached = (isWanted: boolean) =>
     eventually('the NIC', 60_000, async () => {
       const { status } = await host.getInstance('web');
       assert.equal(

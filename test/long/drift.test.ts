@@ -157,7 +157,7 @@ describe('long: drift of every type of network and device', function () {
       ['udp dport 6081 drop', /tunnel from n1 to n2 does not work: .* UDP port 6081/],
       ['udp dport 6081 meta length 1500 drop', /packets of 1442 bytes are lost/],
       ['accept', /created on 2 members/],
-    ]) {
+    ] as const) {
       const chain = `chain wire { type filter hook ingress device eth0 priority -1000; ${rule}; }`;
       await runOnHost(
         cluster(),

@@ -5,6 +5,7 @@ import {
   restorePoints,
   storageVolumes,
 } from '../../src/api/generated/resources.ts';
+import { identityOf } from '../../src/api/identity.ts';
 import { keyBeside, keyOf } from '../../src/api/resource.ts';
 import type { KubernetesObject } from '../../src/api/meta.ts';
 import { nameClearly, namespace } from '../api/namespace.ts';
@@ -69,7 +70,10 @@ function Protection() {
       .flatMap((point) =>
         point.spec.items
           .filter(({ missing }) => missing !== true)
-          .map(({ kind, name }) => [`${kind} ${keyBeside(point, name)}`, point.spec.takenAt] as const),
+          .map(
+            ({ kind, name, identity = name }) =>
+              [`${kind} ${keyBeside(point, identity)}`, point.spec.takenAt] as const,
+          ),
       ),
   );
   const all = lists
@@ -77,7 +81,10 @@ function Protection() {
       items.map((object) => ({
         resource,
         object,
-        takenAt: newest.get(`${resource.kind} ${keyOf(object)}`) ?? '',
+        takenAt:
+          newest.get(`${resource.kind} ${keyBeside(object, identityOf(object.metadata))}`) ??
+          newest.get(`${resource.kind} ${keyOf(object)}`) ??
+          '',
       })),
     )
     .toSorted((a, b) => Number(a.takenAt > b.takenAt) - Number(a.takenAt < b.takenAt));

@@ -16,8 +16,8 @@ export type MarkGuard =
 /** What `marks.yaml` declares of a label or an annotation. One that ties an object to a manager or to a past request is dropped. */
 export interface MarkRules {
   readonly guard: MarkGuard;
-  /** In a Transfer, an export or a renamed snapshot. */
-  readonly copy: 'drop' | 'keep';
+  /** In a Transfer, an export or a renamed snapshot. `shared` keeps it only in a namespace's copy of a shared object. */
+  readonly copy: 'drop' | 'keep' | 'shared';
   /** In a restore from a backup or the trash. `sameName` keeps it unless the object gets another name. */
   readonly restore: 'drop' | 'keep' | 'sameName';
 }

@@ -405,7 +405,7 @@ lxd-image:
   setBy: lxd
   on: Image
   guard: writer
-  copy: drop
+  copy: shared
   restore: keep
   meaning: >-
     The alias, properties, file name, public mark and expiry date that a client of [LXD's
@@ -427,7 +427,7 @@ lxd-spellings:
   setBy: lxd
   on: any kind that LXD has
   guard: writer
-  copy: drop
+  copy: shared
   restore: keep
   meaning: >-
     How a client of [LXD's API](lxd-api/index.md) wrote values whose fields have another spelling, such as `256MiB`. It

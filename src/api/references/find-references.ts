@@ -98,6 +98,8 @@ export function mapTexts(
     return isSame ? (value as unknown) : [...new Set(items)].filter((item) => item !== undefined);
   }
   const own = value as Holder; // neither null nor a list
+  // A device that is turned off may still have its former settings.
+  if (own['type'] === 'none') return value;
   let result = own;
   for (const key of first === '*' ? Object.keys(own) : [first]) {
     const after = mapTexts(own[key], rest, change, own);

@@ -1,7 +1,8 @@
 import { isDeepStrictEqual } from 'node:util';
 import { instances, storagePools, storageVolumes, trashItems } from '../../api/generated/resources.ts';
 import type { TrashItem } from '../../api/generated/trash-item.ts';
-import { controllersGroup, membersGroup, systemNamespace } from '../../api/names.ts';
+import { controllersGroup, membersGroup, systemNamespace, mastersGroup } from '../../api/names.ts';
+import { type JsonObject, asObject } from '../../base/json-object.ts';
 import { forbiddenWrite } from '../registry/refusals.ts';
 import { prefixOf } from '../registry/storage-key.ts';
 import type { AdmissionRequest, AdmissionRule } from './admission-rule.ts';
@@ -12,8 +13,16 @@ export const admitTrashItem: AdmissionRule = (request, { store }) => {
   const { kind, place, user, operation } = request;
   if (kind.prefix !== prefixOf(trashItems) || user.groups.includes(controllersGroup)) return undefined;
   const { object, stored } = request;
-  // The schema leaves spec.member open for the rename of a member.
-  if (object !== undefined && stored !== undefined && !isDeepStrictEqual(object['spec'], stored['spec']))
+  // The schema leaves spec.member and spec.manifest open for renames. Those of profiles and networks run as their user.
+  const readFixed = (one: JsonObject) => ({
+    ...asObject(one['spec']),
+    ...(user.groups.includes(mastersGroup) && { manifest: '' }),
+  });
+  if (
+    object !== undefined &&
+    stored !== undefined &&
+    !isDeepStrictEqual(readFixed(object), readFixed(stored))
+  )
     throw forbiddenWrite(kind, place.name, 'its spec cannot be changed');
   // `admitReports` guards the status and the finalizer.
   const problem = user.groups.includes(membersGroup)

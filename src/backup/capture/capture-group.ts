@@ -10,6 +10,7 @@ import { readyCondition } from '../../api/report-condition.ts';
 import { formatKey, keyOf } from '../../api/resource.ts';
 import { longestDiskWorkMs } from '../../api/storage/disk-work.ts';
 import { findSource, waitingForGroupReason } from '../../api/storage/snapshot-source.ts';
+import { withoutTenantText } from '../../api/tenant-text.ts';
 import { atMostEvery } from '../../base/at-most-every.ts';
 import { describeError } from '../../base/describe-error.ts';
 import { watchListUntil } from '../../runtime/watch-until.ts';
@@ -172,7 +173,7 @@ function evaluateTaking(
     return { blocks: 'its snapshot was deleted during the backup' };
   const ready = findCondition(seen.status, readyCondition);
   if (ready?.status === 'True') return { result: findSource(seen)?.uid === uid ? seen : new Error(replaced) };
-  const message = `no snapshot was taken: ${ready?.message ?? 'its member has not processed it'}`;
+  const message = `no snapshot was taken: ${withoutTenantText(ready?.message ?? 'its member has not processed it')}`;
   if (ready?.reason === 'Failed') return { result: new Error(message) };
   // A snapshot that waits for its group gets twice as long, so that the one that blocks the group times out first.
   const limitsMs: Record<string, number> = {

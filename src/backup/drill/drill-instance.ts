@@ -7,8 +7,10 @@ import { isReady } from '../../api/instance/is-ready.ts';
 import type { ObjectMeta } from '../../api/meta.ts';
 import { readyCondition } from '../../api/report-condition.ts';
 import { longestDiskWorkMs } from '../../api/storage/disk-work.ts';
+import { TenantText } from '../../api/tenant-text.ts';
 import { describeError } from '../../base/describe-error.ts';
-import { briefLine, quoteText } from '../../base/plain-line.ts';
+import { briefLine } from '../../base/plain-line.ts';
+import type { EventRecorder } from '../../runtime/record-event.ts';
 import { watchUntil } from '../../runtime/watch-until.ts';
 import { createDrillNamespace, type NamespaceDeps, longestRemovalMs } from './drill-namespaces.ts';
 import type { Candidate, InstanceResult } from './plan-drill.ts';
@@ -27,9 +29,11 @@ const defaultTimeoutSeconds = 300;
 // How long an instance must keep running. Without a probe, an instance that crashes at once would otherwise pass.
 const steadySeconds = 5;
 
+type DrillDeps = NamespaceDeps & { readonly events: Pick<EventRecorder, 'record'> };
+
 /** Restores one instance after its dependencies into a new namespace, and checks it. The caller removes the namespace. */
 export async function drillInstance(
-  deps: NamespaceDeps,
+  deps: DrillDeps,
   trial: Trial,
   signal: AbortSignal,
 ): Promise<InstanceResult> {
@@ -51,7 +55,12 @@ export async function drillInstance(
       await report(`restoring ${namespace}/${instance}`);
       await restore(deps, { ...trial, name: instance }, metadata, signal);
       await report(`checking ${namespace}/${instance}`);
-      return check(deps, { namespace: metadata.name, name: instance }, timeoutSeconds, signal);
+      return check(
+        deps,
+        { namespace: metadata.name, name: instance, home: namespace },
+        timeoutSeconds,
+        signal,
+      );
     };
     for (const dependency of after) {
       await test(dependency).catch((error: unknown) => {
@@ -90,9 +99,7 @@ async function restore(
     if (seen.status?.phase === 'Succeeded') return true;
     if (isRestoreFinished(seen)) {
       const why = findCondition(seen.status, 'Failed') ?? findCondition(seen.status, readyCondition);
-      throw new Error(
-        `not restored: ${why === undefined ? 'the restore was cancelled' : quoteText(why.message, 400)}`,
-      );
+      throw new Error(`not restored: ${why?.message ?? 'the restore was cancelled'}`);
     }
     if (clock.monotonicMs() < untilMs) return undefined;
     throw new Error(`not restored in ${longestDiskWorkMs / 3_600_000} hours`);
@@ -112,11 +119,12 @@ async function removeRestore(deps: NamespaceDeps, name: string, signal: AbortSig
 
 /** Returns what was checked. Throws if the instance is not ready in time. */
 async function check(
-  { clusterApi, clock }: NamespaceDeps,
-  restored: Candidate,
+  deps: DrillDeps,
+  { home, ...restored }: Candidate & { readonly home: string },
   timeoutSeconds: number,
   signal: AbortSignal,
 ): Promise<string> {
+  const { clusterApi, clock } = deps;
   const untilMs = clock.monotonicMs() + timeoutSeconds * 1_000;
   let steady: { readonly startedAt: string; readonly sinceMs: number } | undefined;
   for (;;) {
@@ -136,7 +144,9 @@ async function check(
     const isSettling =
       steady !== undefined && steady.sinceMs <= untilMs && nowMs <= untilMs + steadySeconds * 1_000 + pollMs;
     if (nowMs > untilMs && !isSettling)
-      throw new Error(`restored, but not ready after ${timeoutSeconds} s: ${explainUnready(instance)}`);
+      throw new Error(
+        `restored, but not ready after ${timeoutSeconds} s: ${explainUnready(deps, instance, home)}`,
+      );
     await clock.sleep(pollMs, signal);
   }
 }
@@ -152,9 +162,22 @@ function describeProbe({ spec }: Instance): string | undefined {
   return parts.length === 0 ? undefined : `passed its readiness probe (${parts.join(', ')})`;
 }
 
-function explainUnready({ status }: Instance): string {
+/** The condition's message may repeat the tenant's text, so it goes into an Event of the original instance. */
+function explainUnready(
+  { events }: DrillDeps,
+  { apiVersion, kind, metadata: { name }, status }: Instance,
+  namespace: string,
+): string {
   const ready = findCondition(status, readyCondition);
-  return ready?.status === 'True'
-    ? 'it does not keep running'
-    : quoteText(ready?.message ?? 'it has no status', 300);
+  if (ready === undefined) return 'it has no status';
+  if (ready.status === 'True') return 'it does not keep running';
+  const original = { apiVersion, kind, metadata: { name, namespace } };
+  const cause = new TenantText(ready.message, namespace);
+  events.record(
+    original,
+    'Warning',
+    'DrillFailed',
+    cause.appendTo('its restored backup was not ready', original),
+  );
+  return `${ready.reason}; the Events of namespace ${namespace} have the cause`;
 }

@@ -3,7 +3,13 @@ import { isApiError } from '../../api/api-error.ts';
 import { findCondition } from '../../api/conditions.ts';
 import type { Operation } from '../../api/generated/operation.ts';
 import { operations } from '../../api/generated/resources.ts';
-import { buildOperation, type OperationRequest, bringsBack, restoresVolumes } from '../../api/operation.ts';
+import {
+  buildOperation,
+  type OperationRequest,
+  bringsBack,
+  restoresVolumes,
+  nameTarget,
+} from '../../api/operation.ts';
 import { snapshotSources } from '../../api/storage/snapshot-source.ts';
 import { systemClock } from '../../base/clock.ts';
 import { advanceOperation, hasFinished } from '../../operations/advance-operation.ts';
@@ -53,7 +59,7 @@ export async function followOperation(
   created: Operation,
   { wait }: WaitFlags,
 ): Promise<string> {
-  const { of } = created.spec;
+  const of = { ...created.spec.of, name: nameTarget(created.spec) };
   const isCopy = createsResult(created);
   // A copy is followed even with --no-wait, because the next commands may use it.
   if (wait === false && !isCopy) return '';

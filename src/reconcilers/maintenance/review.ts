@@ -7,6 +7,7 @@ import type { Member } from '../../api/generated/member.ts';
 import { isHandedOver } from '../../api/placement/move.ts';
 import { readyCondition } from '../../api/report-condition.ts';
 import { keyOf, keyBeside } from '../../api/resource.ts';
+import { withoutTenantText } from '../../api/tenant-text.ts';
 import type { Draft } from '../draft.ts';
 import { isDeleting } from '../finalizers.ts';
 import { foreseeFailure, type FailureDeps } from '../healing/foresee-failure.ts';
@@ -101,7 +102,7 @@ function reviewMember(
 
 function describeOutage({ action, instance, message }: Entry, deps: ReviewDeps): string | undefined {
   const blocker = action !== 'Stay' && shouldRun(instance) ? deps.startBlockerOf(instance) : undefined;
-  return blocker && [`it would stay down: ${blocker.message}`, message ?? []].flat().join('; ');
+  return blocker && [`it would stay down once it stops: ${blocker.message}`, message ?? []].flat().join('; ');
 }
 
 /** Lists the instances that would stay down. One that is stopped because its evacuation mode requests that is not an obstacle. */
@@ -117,7 +118,7 @@ function listLeftDown(member: Member, entries: readonly Entry[], deps: ReviewDep
     .filter((one) => findActiveMove(one) === undefined && !isDeleting(one.metadata))
     .map((one) => {
       const { message = '' } = findCondition(one.status, readyCondition) ?? {};
-      return `${keyOf(one)} has not started on ${one.status?.member ?? ''}: ${message}`;
+      return `${keyOf(one)} has not started on ${one.status?.member ?? ''}: ${withoutTenantText(message)}`;
     });
   const unstartable = entries.flatMap((entry) => {
     const outage = entry.action === 'Move' ? describeOutage(entry, deps) : undefined;

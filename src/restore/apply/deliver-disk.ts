@@ -29,6 +29,8 @@ const longestMs: Partial<Record<Progress['state'], number>> = {
 const maxFailures = 3;
 export const noUploadMessage = 'no client uploaded it within 5 minutes';
 
+export class NoUploadError extends Error {}
+
 export function trackProgress(first?: Progress, save?: (progress: Progress) => Promise<void>): Track {
   let before = first;
   return async (next) => {
@@ -39,7 +41,9 @@ export function trackProgress(first?: Progress, save?: (progress: Progress) => P
     before = { image: before?.image, ...next, since, failures };
     await save?.(before);
     if (systemClock.now() - Date.parse(since) > (longestMs[state] ?? placementMs) || failures === maxFailures)
-      throw new Error(state === 'AwaitingUpload' ? noUploadMessage : `no progress: ${message}`);
+      throw state === 'AwaitingUpload'
+        ? new NoUploadError(noUploadMessage)
+        : new Error(`no progress: ${message}`);
   };
 }
 

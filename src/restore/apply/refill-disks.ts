@@ -23,7 +23,7 @@ import { createMarked, patch, patchIfUnchanged, type Job } from '../restore-job.
 import {
   awaitUpload,
   deliverDisk,
-  noUploadMessage,
+  NoUploadError,
   placementMs,
   trackProgress,
   uploadFailed,
@@ -48,6 +48,7 @@ export async function refillDisks(job: Job): Promise<string> {
     // This write is not cancellable, because an undo finds the disks that were offered through these entries.
     await inTurn(() => job.report(message, describeItems(job, entries), job.own.lasting));
   };
+  const client = { isGone: false };
   const active = new Set<Promise<void>>();
   for (const [index, item] of items.entries()) {
     // A member looks for the disk of an instance only once it has the instance's image and volumes.
@@ -57,15 +58,12 @@ export async function refillDisks(job: Job): Promise<string> {
       if (first.image !== undefined) await removeUpload(job, index);
       continue;
     }
-    if (
-      job.own.signal.aborted ||
-      (first === undefined && entries.some(({ message }) => message === noUploadMessage))
-    )
-      break;
+    if (job.own.signal.aborted || (first === undefined && client.isGone)) break;
     const own = { ...job.own, namespace: item.namespace, troubleMs: placementMs };
     const finish = (state: Entry['state'], message?: string) =>
       save(index, finishItem(entries[index], state, message));
     const fail = async (error: unknown): Promise<void> => {
+      client.isGone ||= error instanceof NoUploadError;
       // If this write fails, the next one includes it.
       if (!own.signal.aborted) await finish('Failed', describeError(error)).catch(() => undefined);
     };

@@ -116,7 +116,10 @@ function adaptIdentity(facts: Facts, original: Instance, name: string, getProfil
   });
   const key = `${facts.namespace}/${name}`;
   const others = facts.instances.filter((one) => keyOf(one) !== key);
-  const living = findByIdentity(facts.instances, identityOf(original.metadata));
+  const neighbors = facts.instances.filter(
+    ({ metadata }) => metadata.namespace === original.metadata.namespace,
+  );
+  const living = findByIdentity(neighbors, identityOf(original.metadata));
   const isBeside =
     living === undefined ? others.some((one) => keyOf(one) === keyOf(original)) : keyOf(living) !== key;
   if (isBeside) return withoutClaims(spec, getProfile);

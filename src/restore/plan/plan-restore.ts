@@ -1,4 +1,5 @@
 import { configMaps, namespaces, secrets, type Secret } from '../../api/builtin.ts';
+import { hasFeature } from '../../api/cluster/features.ts';
 import type { Image } from '../../api/generated/image.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import {
@@ -8,8 +9,10 @@ import {
   networks,
   profiles,
   storageVolumes,
+  instanceSets,
 } from '../../api/generated/resources.ts';
 import { expandPresent } from '../../api/instance/expand-instance.ts';
+import { keepTemplateHashes } from '../../api/instance/instance-set.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
 import { defaultProfile, systemNamespace } from '../../api/names.ts';
 import { exportedAnnotation } from '../../api/storage/snapshot-content.ts';
@@ -26,7 +29,7 @@ import {
   type PlannedImage,
   type RestorePlan,
 } from './restore-plan.ts';
-import { dropMissing, indexTargets } from './restore-references.ts';
+import { dropMissing, indexTargets, type HasTarget } from './restore-references.ts';
 
 /** Decides what a restore creates and overwrites. Throws if the request does not fit the backup or the cluster. */
 export function planRestore(facts: Facts): RestorePlan {
@@ -57,12 +60,27 @@ export function planRestore(facts: Facts): RestorePlan {
     ({ kind }) => kind !== networkForwards.kind || facts.namespace === of.namespace,
   );
   const exists = indexTargets(facts, [...present, ...contents.objects]);
+  const adapted = last.map((one) => adaptOwner(facts, one, exists));
   return {
     first,
     ...withImages,
     volumes: volumes.planned,
-    last: last.map((one) => dropMissing(one, exists).object),
-    notes: [...notes, ...volumes.notes, ...planned.flatMap((one) => one.notes)],
+    last: adapted.map(({ object }) => object),
+    notes: [...notes, ...volumes.notes, ...[...planned, ...adapted].flatMap((one) => one.notes)],
+  };
+}
+
+/** A set's template keeps its version, or its unchanged manifest would replace the restored disks. */
+function adaptOwner(facts: Facts, given: KubernetesObject, exists: HasTarget) {
+  const { object, notes } = dropMissing(given, exists);
+  const [before, after] = selectKind([given, object], instanceSets);
+  const metadata =
+    before && after && after !== before && hasFeature(facts, 'templateRenames')
+      ? keepTemplateHashes(before, after)
+      : object.metadata;
+  return {
+    object: { ...object, metadata },
+    notes: notes.map((note) => `${object.kind} ${metadata.name}: ${note}`),
   };
 }
 

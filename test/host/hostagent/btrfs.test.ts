@@ -14,12 +14,12 @@ import {
 import { join } from 'node:path';
 import { systemClock } from '../../../src/base/clock.ts';
 import { silentLogger } from '../../../src/base/logger.ts';
+import { mkfsBtrfs } from '../../../src/base/mkfs-btrfs.ts';
 import { createCommandBroker, type CommandBroker } from '../../../src/hostagent/exec/command-broker.ts';
 import { isHostError } from '../../../src/hostagent/exec/host-error.ts';
 import { createHost } from '../../../src/hostagent/host.ts';
 import { canUseDirectIo } from '../../../src/hostagent/instance/qemu/can-use-direct-io.ts';
 import { createBtrfsDisks } from '../../../src/hostagent/storage/btrfs/btrfs-disks.ts';
-import { mkfsBtrfs } from '../../../src/hostagent/storage/btrfs/mkfs.ts';
 import type { PoolRef, StorageDriver, StorageStep } from '../../../src/hostagent/storage/driver.ts';
 import { createPoolFiles } from '../../../src/hostagent/storage/pool-files.ts';
 import { createSpaceReader } from '../../../src/hostagent/storage/space-reader.ts';

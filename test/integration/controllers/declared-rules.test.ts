@@ -1,11 +1,14 @@
 import assert from 'node:assert/strict';
 import path from 'node:path';
-import { isTrue } from '../../../src/api/conditions.ts';
+import { type Conditioned, isTrue } from '../../../src/api/conditions.ts';
 import * as kinds from '../../../src/api/generated/resources.ts';
 import { identityOf } from '../../../src/api/identity.ts';
+import { hashTemplate } from '../../../src/api/instance/instance-set.ts';
+import type { Resource } from '../../../src/api/resource.ts';
 import { neverAborted } from '../../support/build-objects.ts';
-import { createClient, succeed } from '../../support/clients/run-kubectl.ts';
+import { createClient, type Kubectl, succeed } from '../../support/clients/run-kubectl.ts';
 import { tryMuster } from '../../support/clients/run-muster.ts';
+import { elapse } from '../../support/elapse.ts';
 import { eventually } from '../../support/eventually.ts';
 import { SimMembers } from '../../support/members/sim-members.ts';
 import { buildObject } from '../../support/plan.ts';
@@ -56,15 +59,15 @@ const creators = {
 describe('controllers: the rules that hold for every kind', function () {
   this.timeout(120_000);
   this.bail(true); // each case continues from the previous one
-  let members;
-  let kubectl;
-  let kubeconfig;
-  const run = (line, ...rest) => succeed(kubectl, [...line.split(' '), ...rest]);
-  const apply = (...objects) =>
+  let members: SimMembers;
+  let kubectl: Kubectl;
+  let kubeconfig: string;
+  const run = (line: string, ...rest: string[]) => succeed(kubectl, [...line.split(' '), ...rest]);
+  const apply = (...objects: object[]) =>
     succeed(kubectl, ['apply', '-f', '-'], objects.map((one) => JSON.stringify(one)).join('\n'));
-  const untilReady = (resource, name) =>
+  const untilReady = <T extends Conditioned>(resource: Resource<T>, name: string) =>
     members.until(resource, name, ({ status }) => isTrue(status, 'Ready'));
-  async function muster(line, input = '') {
+  async function muster(line: string, input = '') {
     const { stderr, stdout } = await tryMuster(
       { kubectlEnv: { ...process.env, KUBECONFIG: kubeconfig } },
       line.split(' '),
@@ -132,9 +135,11 @@ describe('controllers: the rules that hold for every kind', function () {
       ({ metadata, status }) => status.observedGeneration === metadata.generation,
     );
     assert.deepEqual(
-      [set.spec.template.spec.boot.after, set.status.rollout, set.status.revisions.length],
-      [['main'], undefined, 1],
+      [set.spec.template.spec['boot'], set.status.rollout, set.status.revisions.length],
+      [{ after: ['main'] }, undefined, 1],
     );
+    // Creation times are in whole seconds.
+    await elapse(1_000, 'expiry');
     await members.create(instances, 'db', { image: 'busybox', placement: { member: 'n1' } });
     assert.match(await muster('trash restore --instance db --overwrite'), /has no disk of/);
     assert.match(await muster('trash restore --instance main --overwrite'), /main.* restored/);
@@ -142,10 +147,20 @@ describe('controllers: the rules that hold for every kind', function () {
     assert.deepEqual([metadata.uid, spec.boot.after], [replica.metadata.uid, ['main']]);
   });
 
+  it('keeps the version of that template in a write from a file, unless it names the namesake', async () => {
+    const patch = async (change: object) => hashTemplate(await members.patch(instanceSets, 'web', change));
+    const { status } = await untilReady(instanceSets, 'web');
+    assert.equal(await patch({ metadata: { annotations: null } }), status.stableHash);
+    assert.notEqual(
+      await patch({ spec: { template: { spec: { boot: { after: ['db'] } } } } }),
+      status.stableHash,
+    );
+  });
+
   it('names in every preview what keeps an instance from starting', async () => {
     await run('create secret generic gone --from-literal=word=any');
     await members.patch(kinds.clusters, 'cluster', { spec: { healingThresholdSeconds: 600 } });
-    const cases = {
+    const cases: Record<string, [object, RegExp]> = {
       secret: [{ envFrom: [{ secretRef: { name: 'gone' } }] }, /Secret "gone"/],
       typo: [{ boot: { after: ['dbb'] } }, /after dbb/],
       locked: [{ security: { protectedFromStart: true } }, /protectedFromStart/],
@@ -176,7 +191,7 @@ describe('controllers: the rules that hold for every kind', function () {
   it("marks a tenant's profile that asks for host access, until an administrator accepts it", async () => {
     await run('create rolebinding tenant --clusterrole=muster:operator --user=tenant');
     await members.create(profiles, 'app', {});
-    const readMark = async (user, patch) => {
+    const readMark = async (user: string, patch: object) => {
       await run(`patch profile app --type=merge --as=${user} -p`, JSON.stringify(patch));
       return (await members.until(profiles, 'app', () => true)).metadata.annotations?.[
         'muster.dev/unaccepted'
@@ -186,6 +201,8 @@ describe('controllers: the rules that hold for every kind', function () {
     assert.equal(await readMark('tenant', { spec: { description: 'harmless' } }), undefined);
     assert.equal(await readMark('tenant', { spec: { security: { nesting: true } } }), 'true');
     assert.equal(await readMark('tenant', unmarked), 'true');
+    const { metadata } = await members.create(profiles, 'copy', { security: { nesting: true } });
+    assert.equal(metadata.annotations['muster.dev/unaccepted'], 'true');
     assert.equal(await readMark('', unmarked), undefined);
   });
 });

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
+import type { IncomingMessage } from 'node:http';
 import https from 'node:https';
 import { json } from 'node:stream/consumers';
 import { quoteForShell } from '../../../src/base/quote-for-shell.ts';
@@ -21,7 +22,7 @@ export function useGuestMember({ image, run }: GuestHost) {
   const runWords = (words: readonly string[]): string =>
     muster(`${words.map(quoteForShell).join(' ')} </dev/null`);
   /** Much cheaper than a start of the CLI. `path` is below Muster's API group. */
-  async function request(method: string, path: string, body?: object) {
+  async function request<T>(method: string, path: string, body?: object): Promise<T> {
     const { server, caPem: ca, certPem: cert, keyPem: key } = readKubeconfig(`${dataDir}/admin.kubeconfig`);
     const headers = { 'content-type': `application/${method === 'PATCH' ? 'merge-patch+' : ''}json` };
     const sent = https.request(`${server}/apis/muster.dev/v1alpha1/${path}`, {
@@ -32,10 +33,10 @@ export function useGuestMember({ image, run }: GuestHost) {
       key,
       agent: false,
     });
-    const [response] = await once(sent.end(body && JSON.stringify(body)), 'response');
+    const [response] = (await once(sent.end(body && JSON.stringify(body)), 'response')) as [IncomingMessage];
     const answer = await json(response);
     assert(response.statusCode < 300, JSON.stringify(answer));
-    return answer;
+    return answer as T;
   }
   return { dataDir, muster, request, runWords };
 }

@@ -2,7 +2,7 @@ import { mkdir, rm } from 'node:fs/promises';
 
 import { buildBusyboxImage } from '../../../scripts/build-image.ts';
 import { runCommand } from '../../../scripts/lab/run-command.ts';
-import { mkfsBtrfs } from '../../../src/hostagent/storage/btrfs/mkfs.ts';
+import { mkfsBtrfs } from '../../../src/base/mkfs-btrfs.ts';
 import type { OldDaemon } from './old-daemon.ts';
 
 /** The image of all tests, under the alias `busybox`. Its init asks for an address by DHCP. */

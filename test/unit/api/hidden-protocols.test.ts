@@ -5,7 +5,7 @@ import { driverCapabilities } from '../../../src/api/storage/driver-capabilities
 import { listSchemas } from '../../support/references.ts';
 
 const source = path.join(import.meta.dirname, '../../../src');
-const findFiles = (pattern, exclude = []) =>
+const findFiles = (pattern: RegExp, exclude: string[] = []) =>
   new Set(
     globSync('**/*.ts', { cwd: source, exclude }).filter((file) =>
       pattern.test(readFileSync(path.join(source, file), 'utf8')),

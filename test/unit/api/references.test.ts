@@ -1,7 +1,9 @@
 import assert from 'node:assert/strict';
 import { buildReferencesModule } from '../../../scripts/generate/build-references-module.ts';
+import type { InstanceSet } from '../../../src/api/generated/instance-set.ts';
 import { referenceFields } from '../../../src/api/generated/references.ts';
 import { atRevision, hashTemplate } from '../../../src/api/instance/instance-set.ts';
+import type { KubernetesObject } from '../../../src/api/meta.ts';
 import { isDependency, resourceOfKind } from '../../../src/api/references/find-references.ts';
 import { listFollowingKinds, renameIn } from '../../../src/api/references/rename-in.ts';
 import { warnOfDependencies } from '../../../src/apiserver/admission/dependency-warnings.ts';
@@ -33,15 +35,18 @@ describe('api: each reference that the schemas declare', () => {
               const frozen = new RegExp(
                 `== oldSelf($| |\\.\\??${field.path[index]?.replace('*', '-')}\\b(?!\\.))`,
               );
-              for (const { rule } of schema['x-kubernetes-validations'] ?? [])
+              for (const { rule } of (schema['x-kubernetes-validations'] ?? []) as { rule: string }[])
                 assert.doesNotMatch(rule, frozen);
             }
           });
 
         if (isDependency(field))
           it(`${title} gives a Warning if its ${targetKind} is missing or is deleted`, () => {
-            const warn = (stored, write, mayGet = true) =>
-              warnOfDependencies(storeObjects(stored), write, () => mayGet).join();
+            const warn = (
+              stored: KubernetesObject[],
+              write: Parameters<typeof warnOfDependencies>[1],
+              mayGet = true,
+            ) => warnOfDependencies(storeObjects(stored), write, () => mayGet).join();
             assert.match(warn([], { object }), /names .* "old", which does not exist/);
             assert.equal(warn([target], { object }), '');
             assert.equal(warn([], { object }, false), '');
@@ -59,11 +64,12 @@ describe('api: each reference that the schemas declare', () => {
 });
 
 describe('api: references inside other objects', () => {
-  const renameMember = (object, name, to) => renameIn(object, { from: { kind: 'Member', name }, to });
-  const pinned = (member, image = 'debian') => ({ spec: { image, placement: { member } } });
+  const renameMember = <T extends KubernetesObject>(object: T, name: string, to: string) =>
+    renameIn(object, { from: { kind: 'Member', name }, to });
+  const pinned = (member: string, image = 'debian') => ({ spec: { image, placement: { member } } });
 
   it('keeps the version of each template of a set through renames, so that no replica is replaced', () => {
-    const build = (template) => ({
+    const build = (template: object): InstanceSet => ({
       kind: 'InstanceSet',
       metadata: { namespace: 'shop' },
       spec: { template },
@@ -89,7 +95,7 @@ describe('api: references inside other objects', () => {
   });
 
   it('renames the member in the manifest of a trash item', () => {
-    const build = (member) => ({
+    const build = (member: string) => ({
       kind: 'TrashItem',
       metadata: {},
       spec: { member, manifest: JSON.stringify({ kind: 'Instance', metadata: {}, ...pinned(member) }) },

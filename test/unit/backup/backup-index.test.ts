@@ -3,7 +3,7 @@ import { listMissing } from '../../../src/backup/backup-index.ts';
 
 describe('backup: an instance that was captured without its volume', () => {
   const volume = { kind: 'StorageVolume', namespace: 'shop', name: 'uploads' };
-  const buildItem = (state) => ({
+  const buildItem = (state: string) => ({
     kind: 'Instance',
     namespace: 'shop',
     name: 'web',

@@ -7,7 +7,8 @@ describe('base: a deadline on a stream', () => {
   it('outlasts its timeout while chunks arrive, and expires once they stop', async () => {
     const clock = new FakeClock();
     using deadline = createDeadline(clock, 1_000, 'reading');
-    for await (const ms of renewWithEach(deadline, Readable.from([900, 900, 900]))) await clock.advance(ms);
+    for await (const ms of renewWithEach<number>(deadline, Readable.from([900, 900, 900])))
+      await clock.advance(ms);
     assert.equal(deadline.signal.aborted, false);
     await clock.advance(100);
     assert.equal(deadline.signal.aborted, true);

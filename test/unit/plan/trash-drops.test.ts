@@ -9,7 +9,7 @@ const gib = 1024 ** 3;
 const empty = { get: () => undefined, range: () => ({ entries: [] }), revision: 1 };
 
 /** Plans a new volume in a pool of 100 GiB that is 80 % full, with two items of 15 GiB in its trash. */
-function plan(poolSpec, spec) {
+function plan(poolSpec: object, spec: object) {
   const before = new Scenario(new OverlayStore(empty), 0);
   const members = [{ name: 'n1', totalBytes: 100 * gib, usedBytes: 80 * gib }];
   before.put(resources.storagePools, buildPool('local', { spec: poolSpec, status: { members } }));
@@ -46,6 +46,6 @@ describe('plan: the trash items that a new disk pushes out', () => {
     ['a copy', { driver: 'dir' }, { from }, 'AtRisk,AtRisk'],
     ['a copy with a size limit', { driver: 'dir' }, { from, size: '20GiB' }, 'AtRisk,kept'],
     ['a clone', { driver: 'btrfs' }, { from }, 'kept,kept'],
-  ])
+  ] as const)
     it(`are ${expected} for ${what}`, () => assert.equal(plan(pool, spec), expected));
 });

@@ -3,23 +3,35 @@ import { carryMarks } from '../../../src/api/carry-marks.ts';
 import { markRules } from '../../../src/api/generated/marks.ts';
 import { referenceFields } from '../../../src/api/generated/references.ts';
 import { identityOf, markIdentity, relateRecord } from '../../../src/api/identity.ts';
+import type { KubernetesObject } from '../../../src/api/meta.ts';
 import { findReferences, isDependency } from '../../../src/api/references/find-references.ts';
 import { planRestore } from '../../../src/restore/plan/plan-restore.ts';
 import { buildReferrer } from '../../support/references.ts';
 
-const build = (kind, name, fields = {}) => ({
+const build = (
+  kind: string,
+  name: string,
+  fields: { metadata?: object; spec?: object; status?: object } = {},
+) => ({
   kind,
   spec: {},
   ...fields,
   metadata: { namespace: 'shop', name, uid: `uid-${name}`, ...fields.metadata },
 });
 const root = { type: 'disk', disk: { path: '/', pool: 'local' } };
-const disks = { Instance: { spec: { devices: { root } } }, StorageVolume: { spec: { pool: 'local' } } };
-const buildDisk = (kind, name, metadata = {}) =>
+const disks: Record<string, object> = {
+  Instance: { spec: { devices: { root } } },
+  StorageVolume: { spec: { pool: 'local' } },
+};
+const buildDisk = (kind: string, name: string, metadata = {}) =>
   build(kind, name, { ...disks[kind], metadata, status: { member: 'n1', imageDigest: 'any', path: '/any' } });
 
 /** Plans the restore of the first object. */
-function restore(objects, present = [], request = {}) {
+function restore(
+  objects: [KubernetesObject, ...KubernetesObject[]],
+  present: KubernetesObject[] = [],
+  request = {},
+) {
   const [{ kind, metadata }] = objects;
   const plan = planRestore({
     request: { of: { kind, namespace: 'shop', name: metadata.name }, ...request },
@@ -45,7 +57,8 @@ describe('restore: each reference of an instance', () => {
     const { spec } = buildReferrer('Instance', field, 'old');
     const instance = build('Instance', 'db', { spec: { ...spec, devices: { ...spec.devices, root } } });
     const target = buildDisk(field.kinds[0], 'old');
-    const read = ({ object }) => findReferences(object, (one) => one === field)[0]?.targets[0].name;
+    const read = ({ object }: { object: KubernetesObject }) =>
+      findReferences(object, (one) => one === field)[0]?.targets[0].name;
 
     it(`${title} is kept if its target exists`, () =>
       assert.equal(read(restore([instance], [target], { keepVolumes: true })), 'old'));
@@ -83,7 +96,7 @@ for (const kind of Object.keys(disks))
     const record = { name: 'db', identity: identityOf(first.metadata) };
     const renamed = buildDisk(kind, 'main', { annotations: markIdentity('main', first.metadata) });
     const namesake = buildDisk(kind, 'db', { uid: 'later' });
-    const identityAfter = (...asked) =>
+    const identityAfter = (...asked: [KubernetesObject[]?, object?]) =>
       identityOf({ ...restore([first], ...asked).object.metadata, uid: 'later' });
 
     it('goes to the object that replaces it', () => assert.equal(identityAfter(), record.identity));

@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { resolve } from 'node:path';
 import { text } from 'node:stream/consumers';
-import { mkfsBtrfs } from '../../../hostagent/storage/btrfs/mkfs.ts';
+import { mkfsBtrfs } from '../../../base/mkfs-btrfs.ts';
 import { diskFile } from '../backup.ts';
 import { readTool } from '../read-tool.ts';
 import { findScratchDirectory, requireSpace } from '../scratch-file.ts';

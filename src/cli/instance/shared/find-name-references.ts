@@ -48,7 +48,7 @@ export async function findNameReferences(
         else if (
           findReferences(object, (one) => one === field).some(({ targets }) => targets[0]?.name === from)
         )
-          lines.push(`${owner} ${isRename ? `will target ${to}` : `loses its target ${from}`}`);
+          lines.push(`${owner} ${isRename ? `will refer to ${to}` : `loses its target ${from}`}`);
       }
     }
   return lines;

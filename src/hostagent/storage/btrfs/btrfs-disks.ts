@@ -1,4 +1,5 @@
 import { hash } from 'node:crypto';
+import { mkfsBtrfs } from '../../../base/mkfs-btrfs.ts';
 import { Turns } from '../../../base/turns.ts';
 import { HostError, isHostError } from '../../exec/host-error.ts';
 import type { PoolRef } from '../driver.ts';
@@ -15,7 +16,6 @@ import {
   requireBlank,
   requireSpace,
 } from '../pool-ground.ts';
-import { mkfsBtrfs } from './mkfs.ts';
 
 /** Creates and mounts a pool's file system, whose UUID is the pool's uid. */
 export interface BtrfsDisks {

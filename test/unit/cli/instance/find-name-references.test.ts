@@ -34,7 +34,7 @@ describe('what refers to a renamed instance', () => {
     const connection = { clusterApi, namespace: 'default', signal: neverAborted };
     assert.deepEqual(await findNameReferences(connection, 'web', 'shop'), [
       'spec.hostAccess of the Cluster names default/web and does not follow the rename; add default/shop there',
-      'NetworkForward www will target shop',
+      'NetworkForward www will refer to shop',
       'spec.unfilteredInstances of Network lan names default/web and does not follow the rename; add default/shop there',
     ]);
     assert.deepEqual(await findNameReferences(connection, 'other', 'shop'), []);

@@ -1,13 +1,19 @@
 import assert from 'node:assert/strict';
+import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 
+import { buildMarksModule, parseMarks } from '../../../../scripts/generate/build-marks.ts';
 import { buildModules, findStaleModules, readKinds } from '../../../../scripts/generate/build-modules.ts';
+import { buildReferencesModule } from '../../../../scripts/generate/build-references-module.ts';
 import type { KindDefinition, Schema } from '../../../../scripts/generate/kind-definition.ts';
 import { root } from '../../../../scripts/root.ts';
 
 describe('scripts/generate', () => {
   it('finds the generated types as the definitions give them', async () => {
-    const modules = await buildModules(await readKinds(join(root, 'crds')));
+    const kinds = await readKinds(join(root, 'crds'));
+    const marks = parseMarks(await readFile(join(root, 'src/api/marks/marks.yaml'), 'utf8'));
+    const modules = await buildModules(kinds);
+    modules.set('marks.ts', buildMarksModule(marks)).set('references.ts', buildReferencesModule(kinds));
     assert.deepEqual(await findStaleModules(modules, join(root, 'src/api/generated')), []);
   }).timeout(60_000);
 
