@@ -85,7 +85,10 @@ export async function restoreTrash(
     return;
   }
   const of = { kind: spec.of.kind, name: spec.of.name };
-  const target = { ...of, name: as ?? flags.instance ?? (await findPresentName(connection, item, flags)) };
+  const target = {
+    ...of,
+    name: as ?? flags.instance ?? flags.volume ?? (await findPresentName(connection, item, flags)),
+  };
   const existing = await clusterApi.get<Target>(
     snapshotSources[of.kind],
     { namespace, name: target.name },

@@ -2,7 +2,8 @@ import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { images, instances, networks } from '../../src/api/generated/resources.ts';
+import { images, instances, networks, storageVolumes } from '../../src/api/generated/resources.ts';
+import { identityOf } from '../../src/api/identity.ts';
 import { runMuster } from '../support/clients/run-muster.ts';
 import { clusterTimeoutMs, useTestCluster } from '../support/cluster.ts';
 import { eventually } from '../support/eventually.ts';
@@ -98,6 +99,7 @@ describe('cluster: other pools, members and namespaces', function () {
 
   it('moves an unused volume with its snapshot to another member, and refuses one in use', async () => {
     await muster('volume create local data --target n1');
+    const original = await cluster().get(storageVolumes, 'data');
     await muster('volume attach local data web /data');
     await inside('web', 'echo kept >/data/file');
     await muster('volume snapshot local data old');
@@ -109,6 +111,8 @@ describe('cluster: other pools, members and namespaces', function () {
     await waitUntilVolumeSettled(cluster(), 'data', 'n2');
     await muster('volume restore local data old');
     await muster('volume move local/data fast/renamed --destination-target n1');
+    const renamed = await cluster().get(storageVolumes, 'renamed');
+    assert.equal(identityOf(renamed.metadata), original.metadata.uid);
     await muster('volume attach fast renamed web /data');
     assert.equal(await inside('web', 'cat /data/file'), 'kept\n');
   });

@@ -334,8 +334,8 @@ identity:
   copy: drop
   restore: drop
   meaning: >-
-    `NAME/UID`: the UID that it had before a rename or a restore, by which its backups and trash items are found. It
-    counts only under that name.
+    `NAME/UID`: the UID that it had before a rename, a move or a restore, by which its backups and trash items are
+    found. It counts only under that name.
 
 ignore-autostart:
   part: annotation

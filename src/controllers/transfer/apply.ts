@@ -2,6 +2,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { carryMarks } from '../../api/carry-marks.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
+import { markIdentity } from '../../api/identity.ts';
 import {
   finalAnnotation,
   replicaOfAnnotation,
@@ -71,7 +72,9 @@ async function describeCopy(passage: Passage, pair: Pair, original: Disk, existi
     annotations: {
       ...existing.metadata.annotations,
       ...annotations,
-      ...(spec.mode === 'Move' ? {} : { [replicaOfAnnotation]: pair.original.uid }),
+      ...(spec.mode === 'Move'
+        ? markIdentity(existing.metadata.name, original.metadata)
+        : { [replicaOfAnnotation]: pair.original.uid }),
       ...(spec.mode === 'Replicate' ? replica : {}),
     },
   };
