@@ -1,4 +1,4 @@
-// The import table of CONTRIBUTING.md, one rule a row. A folder that is not listed may import nothing of ours.
+// The import table of docs/development/layout.md. A directory that is not listed may import nothing of ours.
 const table = {
   base: [],
   api: ['base'],

@@ -2,6 +2,7 @@ import { mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 
 import { buildCommandPages } from './generate/build-command-pages.ts';
+import { buildDecisionIndex } from './generate/build-decision-index.ts';
 import { buildKindPages } from './generate/build-kind-pages.ts';
 import { buildMarksModule, buildMarksPage, parseMarks } from './generate/build-marks.ts';
 import { buildModules, findStaleModules, readKinds } from './generate/build-modules.ts';
@@ -21,6 +22,7 @@ modules.set('marks.ts', buildMarksModule(marks));
 modules.set('references.ts', buildReferencesModule(kinds));
 await keep('src/api/generated', modules);
 await keepPart('docs/reference/labels-and-annotations.md', (text) => buildMarksPage(marks, text));
+await keepPart('docs/adr/index.md', () => buildDecisionIndex(join(root, 'docs/adr')));
 await keep('clients/schemas', buildSchemas(kinds));
 await keep('docs/reference/kinds', buildKindPages(kinds));
 // Not before: the programs import what was just written.
@@ -28,7 +30,7 @@ const muster = await import('../src/cli/program/build-program.ts');
 const musterd = await import('../src/daemon/build-program.ts');
 await keep('docs/reference/commands', buildCommandPages(muster.buildProgram(), musterd.buildProgram()));
 
-/** For a file of which only a part is generated. */
+/** For a file of which only a part is generated, or whose neighbors are not. */
 async function keepPart(file: string, update: (text: string) => Promise<string>): Promise<void> {
   const before = await read(file);
   const after = await update(before);

@@ -33,7 +33,7 @@ function listRequested({ suite, words, failed }: Request, { runs, describe }: In
     const known = [...new Set(runs.map(({ level }) => level.name))].join(', ');
     throw new UsageError(
       `"${unknown}" is not a level, a test file or a directory of tests; the levels are ${known}; ` +
-        'CONTRIBUTING.md has the commands for guest and soak',
+        'docs/development/testing.md has the commands for guest and soak',
     );
   }
   if (words.length > 0) return runs.filter((run) => words.some((word) => isNamed(run, word)));

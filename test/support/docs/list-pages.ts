@@ -14,10 +14,11 @@ export const runElsewhere: Readonly<Record<string, string>> = {
   'docs/how-to/cloud.md': 'test/long/cloud.test.ts',
 };
 
-/** Records, reports, and what is made from the programs themselves. */
+/** Records, reports, pages for contributors, and generated pages. */
 const exclude = [
   'docs/adr/**',
   'docs/benchmarks/**',
+  'docs/development/**',
   'docs/reference/kinds/**',
   'docs/reference/commands/**',
 ];

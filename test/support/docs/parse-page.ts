@@ -1,4 +1,4 @@
-// What a Markdown page tells its reader to type. CONTRIBUTING.md has the rules, for those who write pages.
+// What a Markdown page tells its reader to type. docs/development/writing-docs.md has the rules.
 import { isName } from './check-grammar.ts';
 import { parseCommands, parseTranscript, readStep, type Step } from './parse-commands.ts';
 
