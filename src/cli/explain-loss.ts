@@ -7,6 +7,7 @@ import type { MaintenanceReviewSpec, MaintenanceReviewStatus } from '../api/gene
 import { members, restorePoints, instances as instanceResource } from '../api/generated/resources.ts';
 import { keyBeside, keyOf } from '../api/resource.ts';
 import { formatTable } from '../base/format-table.ts';
+import { nameKnown } from '../base/name-known.ts';
 import { UsageError } from '../base/usage-error.ts';
 import { reviewMaintenance } from '../runtime/review-maintenance.ts';
 import type { ClusterConnection } from './shared/cluster-connection.ts';
@@ -42,6 +43,7 @@ export async function explainLoss(
   const { clusterApi, signal } = connection;
   if (member !== undefined && failureDomain !== undefined)
     throw new UsageError('name a member or a failure domain, not both');
+  if (member !== undefined) await requireMember(connection, member);
   const specs: readonly MaintenanceReviewSpec[] =
     (member ?? failureDomain) === undefined
       ? (await clusterApi.list(members, {}, signal)).items.map(({ metadata }) => ({
@@ -65,6 +67,14 @@ export async function explainLoss(
       : formatWhole({ losses }, output),
   );
   process.exitCode = Math.max(...losses.map(exitCodeOf));
+}
+
+/** A review would wait for an unknown member until it stalls. */
+async function requireMember({ clusterApi, signal }: ClusterConnection, name: string): Promise<void> {
+  const listed = await clusterApi.list(members, {}, signal).catch(ignoreReasons('Forbidden'));
+  const names = listed?.items.map(({ metadata }) => metadata.name);
+  if (names?.includes(name) === false)
+    throw new Error(`member "${name}" does not exist; ${nameKnown(name, names)}`);
 }
 
 /** Returns the time of each instance's newest backup, by its key. */

@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs';
 import { restoreRejectedReason } from '../../api/cluster/backup.ts';
 import { findCondition } from '../../api/conditions.ts';
 import { backupSchedules } from '../../api/generated/resources.ts';
@@ -27,6 +28,10 @@ export async function restoreBackup(
   if (of !== undefined && flags.replace.length + flags.newPool.length > 0)
     throw new UsageError(
       '--replace and --new-pool are for lost disks; choose a member with --target, and a pool with --storage',
+    );
+  if (of === undefined && /^[a-z\d-]+$/.test(place) && !existsSync(place))
+    throw new Error(
+      `directory ${place} does not exist; to restore an instance of that name, pass --instance ${place}`,
     );
   await (of === undefined
     ? restoreDisks(connection, place, flags)

@@ -29,6 +29,7 @@ const nearestWays: ReadonlyMap<string, string> = new Map([
   ['query', '"kubectl get --raw PATH"'],
   ['replicator rename', 'a new replicator, which continues from the existing copies'],
   ['run', '"muster launch"'],
+  ['scale', '"kubectl scale instanceset NAME --replicas N"'],
   ['status', '"muster list", "muster cluster list", "muster doctor"'],
   ['storage volume rename', '"muster storage volume move POOL/VOLUME POOL/NEW"'],
   ['warning', '"muster doctor"'],
@@ -44,6 +45,7 @@ const usageHints: ReadonlyMap<string, string> = new Map([
     'init',
     'This command makes a host a member. For what "lxc init" does, use "muster launch --no-start" or "muster create".',
   ],
+  ['plan', 'Write -f before each file or directory: muster plan -f web.yaml'],
   [
     'snapshot',
     '"muster info INSTANCE" lists them, "muster restore" goes back to one, "muster delete INSTANCE/NAME" deletes it.',

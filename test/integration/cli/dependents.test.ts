@@ -170,6 +170,18 @@ describe('cli and apiserver: objects that others depend on', function () {
     await api.send('DELETE', `${members}/m1`);
   });
 
+  it('suggests --instance when "backup restore" gets a name that is no directory', async () => {
+    const { code, stderr } = await muster('backup restore first');
+    assert.match(stderr, /pass --instance first/);
+    assert.equal(code, 1);
+  });
+
+  it('rejects an unknown member in "explain loss" without waiting for a controller', async () => {
+    const { code, stderr } = await muster('explain loss n9');
+    assert.match(stderr, /member "n9" does not exist/);
+    assert.equal(code, 1);
+  });
+
   it('points from "volume rename" to the command that renames', async () => {
     assert.match((await muster('volume rename local v2 v3')).stderr, /volume move POOL\/VOLUME POOL\/NEW/);
   });

@@ -52,6 +52,8 @@ describe('cli: help', () => {
     ['cluster nonsense --help', /^muster: unknown command "muster cluster nonsense"/],
     ['help list web', /^muster: "muster list" has no subcommand "web"/],
     ['list --nonsense', /^muster: unknown option '--nonsense'\nUsage: muster list\|ls \[options\] \[inst/],
+    ['scale web', /the closest is: "kubectl scale instanceset/],
+    ['plan web.yaml', /Write -f before each file/],
     ['ps', /the closest is: "muster list"/],
     ['exec web ls -la', /^muster: unknown option '-la'\n.*\nWrite -- before a command/],
     ['init debian web', /For what "lxc init" does, use "muster launch --no-start"/],
