@@ -1,4 +1,5 @@
-import { open, rename, rm } from 'node:fs/promises';
+import { open, rm } from 'node:fs/promises';
+import { renameDurably } from '../base/replace-file.ts';
 import { systemCodeOf } from '../base/system-code-of.ts';
 import { exportArchive, type ExportOrder } from '../export/export-archive.ts';
 import { sendContent } from '../runtime/send-content.ts';
@@ -77,7 +78,7 @@ async function download(
       progress.show(`Downloading: ${Math.floor((sizeBytes += chunk.length) / 1024 ** 2)} MiB`);
     }
     await file.sync();
-    await rename(draft, target);
+    await renameDurably(draft, target);
   } catch (cause) {
     await rm(draft, { force: true });
     throw systemCodeOf(cause) === 'ECONNRESET'

@@ -7,7 +7,7 @@ import { describePlaces, type HostPlaces } from '../hostagent/host-places.ts';
 import { migrateImportFiles } from '../hostagent/image/migrate-import-files.ts';
 import { migrateLeases } from '../hostagent/network/bridge/migrate-leases.ts';
 import type { DataDir } from '../membership/files/data-dir.ts';
-import { writeFileAtomically } from '../membership/files/write-file.ts';
+import { replaceFile } from '../base/replace-file.ts';
 
 interface Migration {
   /** The cluster's feature level that it waits for. With a level above 0, it runs while the member is serving. */
@@ -69,7 +69,7 @@ export async function migrateDataDir(dataDir: DataDir, logger: Logger, clusterLe
       });
     });
     try {
-      await writeFileAtomically(dataDir.version, `${version}\n`, 0o644);
+      await replaceFile(dataDir.version, `${version}\n`, 0o644);
       logger.info({ dataVersion: version }, 'migrated the data directory');
     } catch (error) {
       // A member has to start on a full disk. The migration is repeated later.

@@ -1,8 +1,9 @@
 import { createHash } from 'node:crypto';
-import { open, rename, rm } from 'node:fs/promises';
+import { open, rm } from 'node:fs/promises';
 import type { IncomingMessage } from 'node:http';
 import { text } from 'node:stream/consumers';
 import { backupHeader, backupPath, type BackupSummary } from '../../api/cluster/backup.ts';
+import { renameDurably } from '../../base/replace-file.ts';
 import { mebibyte } from '../../base/sizes.ts';
 import { openApiConnection } from '../../runtime/api-connection.ts';
 import { refusalFrom } from '../../runtime/to-api-error.ts';
@@ -70,7 +71,7 @@ async function save(response: IncomingMessage, file: string): Promise<void> {
     }
     await handle.sync();
     await handle.close();
-    await rename(draft, file);
+    await renameDurably(draft, file);
   } catch (error) {
     await handle.close();
     await rm(draft, { force: true });

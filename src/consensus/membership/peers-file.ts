@@ -1,9 +1,8 @@
-import { readFile, rename, writeFile } from 'node:fs/promises';
-import { dirname } from 'node:path';
+import { readFile } from 'node:fs/promises';
 
 import { describeError } from '../../base/describe-error.ts';
 import type { Logger } from '../../base/logger.ts';
-import { syncNames } from '../../base/sync-to-disk.ts';
+import { replaceFile } from '../../base/replace-file.ts';
 import { systemCodeOf } from '../../base/system-code-of.ts';
 import { ConsensusError } from '../consensus-error.ts';
 import type { Peer, PeerDirectory } from './membership.ts';
@@ -20,10 +19,7 @@ export async function readPeersFile(path: string): Promise<readonly Peer[]> {
 
 /** Replaces the file in one step, so that a crash leaves the old list or the new one. */
 export async function writePeersFile(path: string, peers: readonly Peer[]): Promise<void> {
-  const draft = `${path}.new`;
-  await writeFile(draft, `${JSON.stringify(peers, undefined, 2)}\n`, { mode: 0o600, flush: true });
-  await rename(draft, path);
-  await syncNames(dirname(path));
+  await replaceFile(path, `${JSON.stringify(peers, undefined, 2)}\n`, 0o600);
 }
 
 export interface PeersMirror {

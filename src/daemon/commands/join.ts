@@ -9,7 +9,7 @@ import { writePeersFile } from '../../consensus/membership/peers-file.ts';
 import { lookUpQuestions } from '../../membership/client/approach-cluster.ts';
 import type { MemberConfigEntry } from '../../membership/client/join-protocol.ts';
 import { describeDataDir, type DataDir } from '../../membership/files/data-dir.ts';
-import { writeFileAtomically } from '../../membership/files/write-file.ts';
+import { replaceFile } from '../../base/replace-file.ts';
 import { removeMember, writeMember } from '../../membership/files/write-member.ts';
 import { joinCluster } from '../../membership/joining/join-cluster.ts';
 import { createPrivateKeyPem } from '../../membership/pki/keys.ts';
@@ -82,6 +82,6 @@ async function ensureKey(dataDir: DataDir): Promise<string> {
   const found = await findKey(dataDir);
   if (found !== undefined) return found;
   const keyPem = createPrivateKeyPem();
-  await writeFileAtomically(dataDir.memberKey, keyPem, 0o600);
+  await replaceFile(dataDir.memberKey, keyPem, 0o600);
   return keyPem;
 }

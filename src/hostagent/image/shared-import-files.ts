@@ -1,6 +1,7 @@
 import type { Stats } from 'node:fs';
-import { readFile, rename, writeFile } from 'node:fs/promises';
+import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { replaceFile } from '../../base/replace-file.ts';
 import { ignoreCodes } from '../../base/system-code-of.ts';
 
 /**
@@ -11,12 +12,8 @@ import { ignoreCodes } from '../../base/system-code-of.ts';
 const listName = '.shared';
 
 export async function recordSharedFiles(directory: string, files: ReadonlyMap<string, Stats>): Promise<void> {
-  const draft = join(directory, `${listName}.new`);
-  await writeFile(draft, [...files].map(([name, stats]) => `${identify(name, stats)}\n`).join(''), {
-    flush: true,
-    mode: 0o600,
-  });
-  await rename(draft, join(directory, listName));
+  const lines = [...files].map(([name, stats]) => `${identify(name, stats)}\n`);
+  await replaceFile(join(directory, listName), lines.join(''), 0o600);
 }
 
 export async function isSharedFile(directory: string, name: string, stats: Stats): Promise<boolean> {

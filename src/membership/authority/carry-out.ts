@@ -9,7 +9,7 @@ import type { KubeconfigEditor } from '../files/kubeconfig-file.ts';
 import { isIssuedBy } from '../pki/is-member-of.ts';
 import { signIdentity } from '../files/sign-identity.ts';
 import type { OwnMember } from '../files/member-identity.ts';
-import { writeFileAtomically } from '../files/write-file.ts';
+import { replaceFile } from '../../base/replace-file.ts';
 import { removeRotationFile, writeRotationFile } from './rotation-file.ts';
 import { formerOf, newOf, viewOf, type OpenRotation } from './rotation-record.ts';
 import { stateIn } from './held-authority.ts';
@@ -43,8 +43,8 @@ export async function carryOut(deps: CarryOutDeps, exchange: OpenRotation): Prom
   // Serve the new certificate first, because the updated kubeconfig may no longer trust the old one.
   await show(deps);
   await editKubeconfig(deps, exchange);
-  await writeFileAtomically(dataDir.clusterKey, state.signing.keyPem, 0o600);
-  await writeFileAtomically(dataDir.clusterCert, state.signing.certPem, 0o644);
+  await replaceFile(dataDir.clusterKey, state.signing.keyPem, 0o600);
+  await replaceFile(dataDir.clusterCert, state.signing.certPem, 0o644);
   const { step, id } = viewOf(exchange);
   if (step === 'Ended' || step === 'Canceled') {
     // From here on, only `cluster.crt` and `cluster.key` define the CA.

@@ -1,7 +1,7 @@
 import { readFile, rm } from 'node:fs/promises';
 import { ignoreCodes } from '../../base/system-code-of.ts';
 import type { DataDir } from '../files/data-dir.ts';
-import { writeFileAtomically } from '../files/write-file.ts';
+import { replaceFile } from '../../base/replace-file.ts';
 import { parseRotation, type OpenRotation } from './rotation-record.ts';
 
 /**
@@ -15,7 +15,7 @@ export async function readRotationFile({ exchange }: DataDir): Promise<OpenRotat
 }
 
 export async function writeRotationFile({ exchange: file }: DataDir, exchange: OpenRotation): Promise<void> {
-  await writeFileAtomically(file, `${JSON.stringify(exchange)}\n`, 0o600);
+  await replaceFile(file, `${JSON.stringify(exchange)}\n`, 0o600);
 }
 
 export async function removeRotationFile({ exchange }: DataDir): Promise<void> {

@@ -5,7 +5,7 @@ import { earliestNow } from '../../base/clock.ts';
 import { describeError } from '../../base/describe-error.ts';
 import { listHosts } from '../authority/shown-identity.ts';
 import type { OwnMember } from '../files/member-identity.ts';
-import { writeFileAtomically } from '../files/write-file.ts';
+import { replaceFile } from '../../base/replace-file.ts';
 import { deriveAnchorKey, isAnchorCurrent, signAnchor, signLeaf } from '../pki/pinned-certificate.ts';
 
 export interface PinnedFollower {
@@ -43,7 +43,7 @@ async function providePinned({ dataDir, identity, clock }: OwnMember): Promise<P
   let certPem = await readFile(dataDir.lxdCert, 'utf8').catch(() => '');
   if (!isAnchorCurrent(certPem, authority, memberPem)) {
     certPem = await signAnchor(authority, listHosts(memberPem), earliestNow(clock));
-    await writeFileAtomically(dataDir.lxdCert, certPem, 0o644);
+    await replaceFile(dataDir.lxdCert, certPem, 0o644);
   }
   const keyPem = deriveAnchorKey(authority);
   return {

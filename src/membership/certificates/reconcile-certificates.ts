@@ -22,7 +22,7 @@ import { editOwnStatus } from '../edit-own-status.ts';
 import type { KubeconfigEditor } from '../files/kubeconfig-file.ts';
 import type { OwnMember } from '../files/member-identity.ts';
 import { signIdentity } from '../files/sign-identity.ts';
-import { writeFileAtomically } from '../files/write-file.ts';
+import { replaceFile } from '../../base/replace-file.ts';
 import { renewAuthority } from './renew-authority.ts';
 import { withRenewedUsers, type UsersFile } from './renew-users.ts';
 
@@ -186,7 +186,7 @@ async function renewAuthorityHere(
     // Write the CA file last: it marks the renewal as done, so a failure before then is retried in the next pass.
     const authorities = { clusterPems: [certPem], keepsOthers: true } as const;
     await kubeconfig.edit<TrustingKubeconfig>((file) => withAuthorities(file, authorities));
-    await writeFileAtomically(dataDir.clusterCert, certPem, 0o644);
+    await replaceFile(dataDir.clusterCert, certPem, 0o644);
     const renewed = { certPem, keyPem: authority.keyPem };
     authority.take({ signing: renewed, shown: renewed });
     const shown = { name: config.name, certPem: await readFile(dataDir.memberCert, 'utf8') };

@@ -5,7 +5,7 @@ import type { Clock } from '../../base/clock.ts';
 import { asObject, parseJson } from '../../base/json-object.ts';
 import type { DataDir } from '../files/data-dir.ts';
 import type { MemberIdentity } from '../files/member-identity.ts';
-import { writeFileAtomically } from '../files/write-file.ts';
+import { replaceFile } from '../../base/replace-file.ts';
 import { type ClockRecord, expectTime } from './judge-clock.ts';
 import { MemberClock } from './member-clock.ts';
 
@@ -52,5 +52,5 @@ export async function recordTime(
 ): Promise<void> {
   const record: ClockRecord = { ...(await readBoot()), timeMs: clock.expectedNow() ?? clock.now() };
   await mkdir(dirname(clockFileOf(dataDir)), { recursive: true, mode: 0o700 });
-  await writeFileAtomically(clockFileOf(dataDir), JSON.stringify(record), 0o600);
+  await replaceFile(clockFileOf(dataDir), JSON.stringify(record), 0o600);
 }

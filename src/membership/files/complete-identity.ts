@@ -2,7 +2,7 @@ import { readFile } from 'node:fs/promises';
 import type { Clock } from '../../base/clock.ts';
 import { isThere } from '../../base/is-there.ts';
 import type { DataDir } from './data-dir.ts';
-import { writeFileAtomically } from './write-file.ts';
+import { replaceFile } from '../../base/replace-file.ts';
 import { signControllerCertificate } from '../pki/certificates.ts';
 import { publicKeyPemOf } from '../pki/keys.ts';
 
@@ -17,5 +17,5 @@ export async function completeIdentity(dataDir: DataDir, name: string, clock: Cl
   );
   const request = { name, publicKeyPem: publicKeyPemOf(memberKeyPem) };
   const signed = await signControllerCertificate({ certPem, keyPem }, request, clock.now());
-  await writeFileAtomically(dataDir.controllerCert, signed, 0o644);
+  await replaceFile(dataDir.controllerCert, signed, 0o644);
 }

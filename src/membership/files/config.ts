@@ -4,7 +4,7 @@ import { systemCodeOf } from '../../base/system-code-of.ts';
 import type { DataDir } from './data-dir.ts';
 import type { StoragePoolSpec } from '../../api/generated/storage-pool.ts';
 import { OperatorError } from '../../base/operator-error.ts';
-import { writeFileAtomically } from './write-file.ts';
+import { replaceFile } from '../../base/replace-file.ts';
 
 /** A member's local configuration, needed before it can contact any peer. */
 export interface MemberConfig {
@@ -67,7 +67,7 @@ export async function requireConfig(dataDir: DataDir): Promise<MemberConfig> {
 }
 
 export async function writeConfig({ config }: DataDir, memberConfig: MemberConfig): Promise<void> {
-  await writeFileAtomically(config, `${JSON.stringify(memberConfig, undefined, 2)}\n`, 0o600);
+  await replaceFile(config, `${JSON.stringify(memberConfig, undefined, 2)}\n`, 0o600);
 }
 
 export async function changeConfig(

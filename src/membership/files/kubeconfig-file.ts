@@ -2,7 +2,7 @@ import { readFile } from 'node:fs/promises';
 import { dump, load } from 'js-yaml';
 import { ignoreCodes } from '../../base/system-code-of.ts';
 import { oneAtATime } from '../../base/turns.ts';
-import { writeFileAtomically } from './write-file.ts';
+import { replaceFile } from '../../base/replace-file.ts';
 
 /** Serializes the edits of this host's admin kubeconfig. */
 export interface KubeconfigEditor {
@@ -23,7 +23,7 @@ export function createKubeconfigEditor(path: string): KubeconfigEditor {
     if (text === undefined) return false;
     const changed = await change(load(text) as T); // musterd wrote the file
     if (changed === undefined) return false;
-    await writeFileAtomically(path, dump(changed, { noRefs: true, lineWidth: -1 }), 0o600);
+    await replaceFile(path, dump(changed, { noRefs: true, lineWidth: -1 }), 0o600);
     return true;
   }
 

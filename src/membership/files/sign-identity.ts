@@ -1,7 +1,7 @@
 import { type Clock, earliestNow } from '../../base/clock.ts';
 import type { DataDir } from './data-dir.ts';
 import type { MemberIdentity } from './member-identity.ts';
-import { writeFileAtomically } from './write-file.ts';
+import { replaceFile } from '../../base/replace-file.ts';
 import {
   signControllerCertificate,
   signMemberCertificate,
@@ -29,8 +29,8 @@ export async function signIdentity(
     const nowMs = earliestNow(clock);
     const certPem = await signMemberCertificate(by, { name, hosts, publicKeyPem }, nowMs);
     const controllerPem = await signControllerCertificate(by, { name, publicKeyPem }, nowMs);
-    await writeFileAtomically(dataDir.memberCert, certPem, 0o644);
-    await writeFileAtomically(dataDir.controllerCert, controllerPem, 0o644);
+    await replaceFile(dataDir.memberCert, certPem, 0o644);
+    await replaceFile(dataDir.controllerCert, controllerPem, 0o644);
     // Repeat if the CA was rotated meanwhile, because the next start expects certificates from the current CA.
     if (by.certPem === authority.certPem) return { certPem, keyPem };
   }

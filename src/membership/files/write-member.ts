@@ -14,7 +14,7 @@ import {
   type KeyedCertificate,
 } from '../pki/certificates.ts';
 import { createPrivateKeyPem, publicKeyPemOf } from '../pki/keys.ts';
-import { writeFileAtomically } from './write-file.ts';
+import { replaceFile } from '../../base/replace-file.ts';
 
 export interface NewMember {
   readonly config: MemberConfig;
@@ -38,20 +38,20 @@ interface AdminKubeconfig {
 export async function writeMember(dataDir: DataDir, newMember: NewMember, clock: Clock): Promise<void> {
   const { config, authority, member, exchange } = newMember;
   const trusted = exchange === undefined ? [authority.certPem] : holdAuthority(stateIn(exchange)).trusted;
-  await writeFileAtomically(dataDir.clusterCert, authority.certPem, 0o644);
-  await writeFileAtomically(dataDir.clusterKey, authority.keyPem, 0o600);
+  await replaceFile(dataDir.clusterCert, authority.certPem, 0o644);
+  await replaceFile(dataDir.clusterKey, authority.keyPem, 0o600);
   if (exchange !== undefined) await writeRotationFile(dataDir, exchange);
-  await writeFileAtomically(dataDir.memberKey, member.keyPem, 0o600);
-  await writeFileAtomically(dataDir.memberCert, member.certPem, 0o644);
+  await replaceFile(dataDir.memberKey, member.keyPem, 0o600);
+  await replaceFile(dataDir.memberCert, member.certPem, 0o644);
   const request = { name: config.name, publicKeyPem: publicKeyPemOf(member.keyPem) };
   const controllerCert = await signControllerCertificate(authority, request, clock.now());
-  await writeFileAtomically(dataDir.controllerCert, controllerCert, 0o644);
+  await replaceFile(dataDir.controllerCert, controllerCert, 0o644);
   const kubeconfig = formatKubeconfig({
     address: config.address,
     caPem: trusted.join(''),
     admin: await createAdmin(authority, clock),
   });
-  await writeFileAtomically(dataDir.adminKubeconfig, kubeconfig, 0o600);
+  await replaceFile(dataDir.adminKubeconfig, kubeconfig, 0o600);
   await writeConfig(dataDir, config);
 }
 

@@ -3,17 +3,14 @@ import { mkdtempDisposableSync, readdirSync, readFileSync, statSync } from 'node
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { replaceKubeconfig } from '../../../src/cli/shared/replace-kubeconfig.ts';
-import { writeFileAtomically } from '../../../src/membership/files/write-file.ts';
+import { replaceFile } from '../../../src/base/replace-file.ts';
 
 describe('cli/replace-kubeconfig', () => {
   it('succeeds while musterd rewrites the same file, and leaves one complete version', async () => {
     using directory = mkdtempDisposableSync(join(tmpdir(), 'muster-kubeconfig-'));
     const file = join(directory.path, 'admin.kubeconfig');
     for (let round = 0; round < 20; round += 1) {
-      await Promise.all([
-        replaceKubeconfig(file, 'from the CLI'),
-        writeFileAtomically(file, 'from musterd', 0o600),
-      ]);
+      await Promise.all([replaceKubeconfig(file, 'from the CLI'), replaceFile(file, 'from musterd', 0o600)]);
       assert.match(readFileSync(file, 'utf8'), /^from (the CLI|musterd)$/);
     }
     assert.deepEqual(

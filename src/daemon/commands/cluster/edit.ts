@@ -8,7 +8,7 @@ import { writeConfig } from '../../../membership/files/config.ts';
 import { editFileName } from '../../../membership/files/data-dir.ts';
 import { OperatorError } from '../../../base/operator-error.ts';
 import { report } from '../../report.ts';
-import { writeFileAtomically } from '../../../membership/files/write-file.ts';
+import { replaceFile } from '../../../base/replace-file.ts';
 import { confirmOrAbort, type ConfirmedFlags } from './confirm.ts';
 import { evaluateEdit, type EditableMember, type Edited } from './member-edit.ts';
 import { foundEpochHere } from './new-epoch.ts';
@@ -118,11 +118,7 @@ async function writeForOthers({ dataDir }: StoppedMember, members: readonly Edit
   const file = path.join(dataDir.root, editFileName);
   const command = `musterd cluster edit <${editFileName}`;
   const content = dump({ members: members.map(({ id, name, address }) => ({ id, name, address })) });
-  await writeFileAtomically(
-    file,
-    `# On every other member, with its daemon stopped: ${command}\n${content}`,
-    0o600,
-  );
+  await replaceFile(file, `# On every other member, with its daemon stopped: ${command}\n${content}`, 0o600);
   report(`copy ${file} to every other member, and run this there before you start it: ${command}`);
 }
 
