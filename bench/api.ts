@@ -1,7 +1,7 @@
 // `npm run bench:api`: the Kubernetes API of a cluster of three members, as clients see it, and beside kube-apiserver.
 // --peer-only prints the comparison, and writes no page.
 import { setTimeout as delay } from 'node:timers/promises';
-import { patienceMs } from '../src/api/report-condition.ts';
+import { stalledAfterMs } from '../src/api/report-condition.ts';
 import { createNamespaces, fillInstances, type InstanceCall, removeCreated } from './api/instance-load.ts';
 import { type CallFigures, leaderTarget, measureCalls } from './api/measure-calls.ts';
 import { measureFanOut } from './api/measure-fan-out.ts';
@@ -65,7 +65,7 @@ const fewCommands = [await measureCommand('get instances -A', `${fewObjects} Ins
 report(`writing ${plan.objects - fewObjects} more`);
 await fillInstances(await leaderTarget(muster), 'fill', plan.objects - fewObjects);
 done.operations += 2 * plan.objects;
-await delay(patienceMs);
+await delay(stalledAfterMs);
 await waitUntilIdle(muster, report);
 memory.push(await readMemory(`${formatCount(plan.objects)} Instances`, wanted.memory));
 
@@ -129,7 +129,7 @@ function formatCount(count: number): string {
 async function measure(one: Parameters<typeof measureCalls>[1], waitsForIdle = true): Promise<CallFigures> {
   const result = await measureCalls(muster, one, times);
   // Each new Instance is marked as Stalled after this time, which must not fall into the next measurement.
-  if (one.call === 'create') await delay(patienceMs);
+  if (one.call === 'create') await delay(stalledAfterMs);
   if (waitsForIdle) await waitUntilIdle(muster, report);
   if (!reads.has(one.call)) done.operations += Math.round((result.perSecond * times.durationMs) / 1_000);
   const { what, clients, perSecond, latency, failures, firstFailure } = result;

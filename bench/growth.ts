@@ -7,7 +7,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 
 import { describeTestDirectory } from '../scripts/lab/checkout.ts';
 import { readFlags } from '../scripts/read-flags.ts';
-import { patienceMs } from '../src/api/report-condition.ts';
+import { stalledAfterMs } from '../src/api/report-condition.ts';
 import { createNamespaces, fillInstances, removeCreated } from './api/instance-load.ts';
 import { type CallPlan, leaderTarget, measureCalls } from './api/measure-calls.ts';
 import { measureFanOut } from './api/measure-fan-out.ts';
@@ -95,11 +95,11 @@ async function measureAt(count: number, missing: number): Promise<ReadonlyMap<st
   return figures;
 }
 
-/** The controllers write once more when an Instance has been unresolved for `patienceMs`. */
+/** The controllers write once more when an Instance has been unresolved for `stalledAfterMs`. */
 async function waitUntilNoWrites(): Promise<void> {
   await poll('the end of the writes', async () => {
     const before = await muster.readRevision();
-    await delay(patienceMs + 1_000);
+    await delay(stalledAfterMs + 1_000);
     // Members report on their pools now and then.
     return (await muster.readRevision()) - before < 10;
   });

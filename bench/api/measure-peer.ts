@@ -1,6 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises';
 
-import { patienceMs } from '../../src/api/report-condition.ts';
+import { stalledAfterMs } from '../../src/api/report-condition.ts';
 import { startBenchCluster } from '../kit/bench-cluster.ts';
 import { medianOf } from '../kit/latencies.ts';
 import type { LoadResult } from '../kit/load.ts';
@@ -73,7 +73,7 @@ export async function measurePeer(
     if (result.failures > 0) throw new Error(`a call to ${system.name} failed: ${result.firstFailure}`);
     if (system === muster) {
       // Each new Instance is marked as Stalled after this time, which must not fall into a later turn.
-      if (target.call === 'create') await delay(patienceMs + 1_000);
+      if (target.call === 'create') await delay(stalledAfterMs + 1_000);
       // The controllers begin when the burst has paused.
       await delay(500);
       await waitUntilIdle(cluster, report);

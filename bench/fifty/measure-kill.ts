@@ -5,7 +5,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { sendSignal, waitUntilGone } from '../../scripts/lab/processes.ts';
 import type { LabMember } from '../../scripts/lab/spec.ts';
 import { findPrograms } from '../kit/sample-processes.ts';
-import { patienceMs, poll, time } from '../systems/system.ts';
+import { timeoutMs, poll, time } from '../systems/system.ts';
 import type { CpuShares } from './cpu-shares.ts';
 import type { LargeCluster, Role } from './large-cluster.ts';
 import { measureCosts, type Cost } from './read-costs.ts';
@@ -62,7 +62,7 @@ export async function measureKill(cluster: LargeCluster, shares: CpuShares, role
   let [writesMs, everyMemberMs] = [0, 0];
   const costs = await measureCosts(survivors, shares, async () => {
     const goneMs = await time(async () => {
-      assert((await sendSignal(daemon, 'SIGKILL')) && (await waitUntilGone(daemon, patienceMs)));
+      assert((await sendSignal(daemon, 'SIGKILL')) && (await waitUntilGone(daemon, timeoutMs)));
     });
     const [writes, reads] = await Promise.all([
       untilAll(asked, (member) => cluster.write(member)),

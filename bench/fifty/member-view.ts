@@ -4,7 +4,7 @@ import type { Member } from '../../src/api/generated/member.ts';
 import type { Network } from '../../src/api/generated/network.ts';
 import type { StoragePool } from '../../src/api/generated/storage-pool.ts';
 import type { JsonClient } from '../kit/json-client.ts';
-import { patienceMs } from '../systems/system.ts';
+import { timeoutMs } from '../systems/system.ts';
 
 const base = '/apis/muster.dev/v1alpha1';
 const lookEveryMs = 1_000;
@@ -51,7 +51,7 @@ export async function waitForView(
 ): Promise<ClusterView> {
   const startedMs = performance.now();
   let last = 'no answer';
-  while (performance.now() - startedMs < patienceMs) {
+  while (performance.now() - startedMs < timeoutMs) {
     try {
       const view = await readView(client);
       if (isWanted(view)) return view;
@@ -61,5 +61,5 @@ export async function waitForView(
     }
     await delay(lookEveryMs);
   }
-  throw new Error(`not ${what} after ${patienceMs / 1_000} s: ${last}`);
+  throw new Error(`not ${what} after ${timeoutMs / 1_000} s: ${last}`);
 }

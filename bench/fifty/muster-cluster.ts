@@ -15,7 +15,7 @@ import { createClusterApi } from '../../src/runtime/create-cluster-api.ts';
 import { asBenchCluster } from '../kit/bench-cluster.ts';
 import { JsonClient } from '../kit/json-client.ts';
 import { makeHosts } from '../systems/make-hosts.ts';
-import { patienceMs, time } from '../systems/system.ts';
+import { timeoutMs, time } from '../systems/system.ts';
 import type { CpuShares } from './cpu-shares.ts';
 import type { LargeCluster, Role } from './large-cluster.ts';
 import { waitForView, type ClusterView } from './member-view.ts';
@@ -64,7 +64,7 @@ export async function startLargeMuster(
   using clusterApi = createClusterApi(cluster.endpoint(first));
   const issuer = { clusterApi, caPem: cluster.endpoint(first).caPem, clock: systemClock };
   const join = async (member: LabMember): Promise<void> => {
-    const token = await issueJoinToken(issuer, member.name, AbortSignal.timeout(patienceMs));
+    const token = await issueJoinToken(issuer, member.name, AbortSignal.timeout(timeoutMs));
     await startJoining(member, encodeJoinToken(token), drivers);
     await enter(member);
   };

@@ -8,7 +8,7 @@ import { medianOf } from '../kit/latencies.ts';
 import { formatFigure, formatMarkdownTable } from '../kit/markdown-table.ts';
 import { findFamily, sampleProcesses } from '../kit/sample-processes.ts';
 import type { MusterSystem } from '../systems/muster-system.ts';
-import { namesOf, patienceMs, time } from '../systems/system.ts';
+import { namesOf, timeoutMs, time } from '../systems/system.ts';
 
 const launch = { image: 'guest', pool: 'btrfs', member: 'n1' } as const;
 const machine = { type: 'virtual-machine', resources: { memory: '256MiB' } } as const;
@@ -55,7 +55,7 @@ ${formatMarkdownTable(['', `Muster (${accelerator})`, 'LXD'], rows)}`;
 
 /** Each try waits some seconds for the agent by itself. */
 async function waitForAgent(muster: MusterSystem, name: string): Promise<void> {
-  const signal = AbortSignal.timeout(patienceMs);
+  const signal = AbortSignal.timeout(timeoutMs);
   for (;;) {
     try {
       await muster.exec(name);

@@ -20,7 +20,7 @@ import {
   createLxdAgent,
   openLxdSystem,
 } from '../systems/lxd-system.ts';
-import { patienceMs, type DiskSystem } from '../systems/system.ts';
+import { timeoutMs, type DiskSystem } from '../systems/system.ts';
 import type { MusterPeer } from './muster-peer.ts';
 import type { Peer } from './peer.ts';
 
@@ -53,7 +53,7 @@ export async function openLxdApiPeer(muster: MusterPeer): Promise<Peer> {
   const { members, endpoint } = muster;
   using api = createClusterApi(endpoint);
   const patch = { spec: { lxdAPI: { https: true } } };
-  await api.mergePatch(clusters, { name: clusterName }, patch, {}, AbortSignal.timeout(patienceMs));
+  await api.mergePatch(clusters, { name: clusterName }, patch, {}, AbortSignal.timeout(timeoutMs));
   const system = await askLxdApi({ kind: 'lxd', members }, endpoint);
   return {
     ...(await askAsPeer({ ...system, name: "Muster through LXD's API" }, endpoint)),

@@ -5,7 +5,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { sendSignal, waitUntilGone } from '../../scripts/lab/processes.ts';
 import type { LabMember } from '../../scripts/lab/spec.ts';
 import { takeTurns } from '../kit/take-turns.ts';
-import { forEachAtOnce, namesOf, patienceMs, poll, time } from '../systems/system.ts';
+import { forEachAtOnce, namesOf, timeoutMs, poll, time } from '../systems/system.ts';
 import { memberAt, toRows, type Peer, type Row, type Trial } from './peer.ts';
 
 const eventLimitMs = 10_000;
@@ -56,7 +56,7 @@ export async function measureLeaderLoss(trial: Trial): Promise<readonly Row[]> {
       await delay(calmMs);
       await peer.writeNote(asked, noteOn(asked), `before ${note}`);
       const ms = await time(async () => {
-        assert((await sendSignal(daemon, 'SIGKILL')) && (await waitUntilGone(daemon, patienceMs)));
+        assert((await sendSignal(daemon, 'SIGKILL')) && (await waitUntilGone(daemon, timeoutMs)));
         await poll(`a write to ${peer.name}`, () => succeeds(peer.writeNote(asked, noteOn(asked), note)));
       });
       await peer.revive(leader);

@@ -6,7 +6,7 @@ import { buildBenchImage } from '../systems/build-bench-image.ts';
 import { startLxdDaemons } from '../systems/lxd-daemons.ts';
 import { openLxdSystem } from '../systems/lxd-system.ts';
 import { startMuster } from '../systems/muster-system.ts';
-import { patienceMs } from '../systems/system.ts';
+import { timeoutMs } from '../systems/system.ts';
 import { measureDriver } from './measure-driver.ts';
 import { image, type Order, type Row } from './order.ts';
 import { printLogged, type TimedWork } from './profile.ts';
@@ -34,7 +34,7 @@ export async function measureHere(
     profile: isProfiled ? (work: TimedWork) => printLogged(logFiles, work) : undefined,
     prepareTransfers: () => Promise.resolve({ member: 'n2' }),
     // Of all file systems: LXD's btrfs is mounted where only LXD sees it.
-    settle: () => runCommand('sync', [], { timeoutMs: patienceMs }),
+    settle: () => runCommand('sync', [], { timeoutMs }),
   };
   for (const driver of drivers) keep(await measureDriver({ ...trial, driver }));
 }

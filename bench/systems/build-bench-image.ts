@@ -5,7 +5,7 @@ import path from 'node:path';
 
 import { buildBusyboxImage } from '../../scripts/build-image.ts';
 import { runCommand } from '../../scripts/lab/run-command.ts';
-import { patienceMs } from './system.ts';
+import { timeoutMs } from './system.ts';
 
 // Busybox's own init sleeps for two seconds when it shuts down, which would be all that a stop measures.
 const init = `#!/bin/sh
@@ -34,7 +34,7 @@ export async function buildBenchImage(
   for (let index = 0; index < fillers; index += 1)
     await writeFile(path.join(work, `rootfs/mnt/${index}`), randomBytes(fillerBytes));
   const file = path.join(directory, `${megabytes}.${fillers > 0 ? 'tar' : 'tar.xz'}`);
-  await runCommand('tar', ['-caf', file, '-C', work, 'metadata.yaml', 'rootfs'], { timeoutMs: patienceMs });
+  await runCommand('tar', ['-caf', file, '-C', work, 'metadata.yaml', 'rootfs'], { timeoutMs });
   await rm(work, { recursive: true });
   return file;
 }

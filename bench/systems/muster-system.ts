@@ -22,7 +22,7 @@ import { createInformer } from '../../src/runtime/create-informer.ts';
 import { runRemote } from '../../src/runtime/run-remote.ts';
 import { startBenchCluster, type BenchCluster } from '../kit/bench-cluster.ts';
 import { sendRequest } from './send-request.ts';
-import { forEachAtOnce, namesOf, patienceMs, pools, type DiskSystem, type Launch } from './system.ts';
+import { forEachAtOnce, namesOf, timeoutMs, pools, type DiskSystem, type Launch } from './system.ts';
 
 const apiVersion = 'muster.dev/v1alpha1';
 const namespace = 'default';
@@ -146,7 +146,7 @@ export class MusterSystem implements DiskSystem {
   }
 
   async snapshot(name: string, kind: 'Instance' | 'StorageVolume' = 'Instance'): Promise<void> {
-    const signal = AbortSignal.timeout(patienceMs);
+    const signal = AbortSignal.timeout(timeoutMs);
     const spec = { of: { kind, name } };
     await this.#api.create(
       snapshots,
@@ -186,7 +186,7 @@ export class MusterSystem implements DiskSystem {
   }
 
   async setEvacuated(name: string, evacuated: boolean): Promise<void> {
-    const signal = AbortSignal.timeout(patienceMs);
+    const signal = AbortSignal.timeout(timeoutMs);
     const {
       metadata: { generation, resourceVersion = '' },
     } = await this.#api.mergePatch(memberResource, { name }, { spec: { evacuated } }, {}, signal);
@@ -233,7 +233,7 @@ export class MusterSystem implements DiskSystem {
 
   async #until(name: string, isDone: (found: Instance | undefined) => boolean): Promise<void> {
     const key = `${namespace}/${name}`;
-    const signal = AbortSignal.timeout(patienceMs);
+    const signal = AbortSignal.timeout(timeoutMs);
     try {
       while (!isDone(this.#instances.get(key))) await once(this.#changes, key, { signal });
     } catch (cause) {

@@ -43,7 +43,7 @@ export interface Disks extends Pick<System, 'delete'> {
 export type DiskSystem = Disks & System;
 
 /** For whatever one call waits for, also on a busy machine. */
-export const patienceMs = 300_000;
+export const timeoutMs = 300_000;
 
 /** Milliseconds of making a cluster, in which the making of its hosts has no part. */
 export interface Forming {
@@ -55,9 +55,9 @@ export interface Forming {
 
 /** For what no API announces. */
 export async function poll(what: string, isThere: () => Promise<boolean>, everyMs = 20): Promise<void> {
-  const endMs = performance.now() + patienceMs;
+  const endMs = performance.now() + timeoutMs;
   while (!(await isThere())) {
-    if (performance.now() > endMs) throw new Error(`waited ${patienceMs} ms in vain for ${what}`);
+    if (performance.now() > endMs) throw new Error(`waited ${timeoutMs} ms in vain for ${what}`);
     await delay(everyMs);
   }
 }

@@ -1,7 +1,7 @@
 import type { Obstacle } from './demo-state.ts';
 
 // After a resume, objects say for some seconds what was wrong before.
-const patienceMs = 30_000;
+const timeoutMs = 30_000;
 
 /** Answers, at each look, which obstacles have been there for so long that waiting for them is pointless. */
 export function createPatience(): (obstacles: readonly Obstacle[], nowMs: number) => readonly Obstacle[] {
@@ -9,6 +9,6 @@ export function createPatience(): (obstacles: readonly Obstacle[], nowMs: number
   return (obstacles, nowMs) => {
     const stalled = obstacles.filter(({ isStalled }) => isStalled);
     since = new Map(stalled.map(({ about }) => [about, since.get(about) ?? nowMs]));
-    return stalled.filter(({ about }) => nowMs - (since.get(about) ?? nowMs) >= patienceMs);
+    return stalled.filter(({ about }) => nowMs - (since.get(about) ?? nowMs) >= timeoutMs);
   };
 }

@@ -14,7 +14,7 @@ export const servingCondition = 'Serving';
  * creates objects one by one, so a missing dependency may still arrive. Flux takes this long for 200 objects, at three
  * requests each.
  */
-export const patienceMs = 10_000;
+export const stalledAfterMs = 10_000;
 
 /**
  * Sets a condition for the object's current generation. For `Ready`, also sets what waiting clients read:
@@ -24,21 +24,22 @@ export function reportCondition(
   { generation }: Pick<ObjectMeta, 'generation'>,
   status: Reporting,
   type: string,
-  { isStalled = false, ...saying }: ConditionText,
+  { isStalled = false, ...conditionText }: ConditionText,
   nowMs: number,
 ): ConditionChange | undefined {
-  const update = { ...saying, observedGeneration: generation };
+  const update = { ...conditionText, observedGeneration: generation };
   const change = setCondition(status, { type, ...update }, nowMs);
   // Several writers report that an instance has stopped, so `Serving` is cleared here for all of them.
-  const isDown = type === 'Running' && (saying.status !== 'True' || saying.reason !== 'Running');
+  const isDown =
+    type === 'Running' && (conditionText.status !== 'True' || conditionText.reason !== 'Running');
   if (isDown && findCondition(status, servingCondition) !== undefined) {
-    const known = saying.status === 'Unknown' ? 'Unknown' : 'False';
+    const known = conditionText.status === 'Unknown' ? 'Unknown' : 'False';
     setCondition(status, { type: servingCondition, ...update, status: known }, nowMs);
   }
   if (type !== readyCondition) return change;
   if (generation !== undefined) status.observedGeneration = generation;
   const outlook = isStalled && hasLasted(status, generation, nowMs) ? 'Stalled' : 'Reconciling';
-  const told = saying.status === 'True' ? undefined : outlook;
+  const told = conditionText.status === 'True' ? undefined : outlook;
   status.conditions = status.conditions?.filter(
     (known) => !isOutlook(known) || (known.type === told && known.observedGeneration === generation),
   );
@@ -51,14 +52,16 @@ export function recheckStalledMs(
   { isStalled }: ConditionText,
   { conditions = [] }: Reporting,
 ): number | undefined {
-  return isStalled === true && !conditions.some(({ type }) => type === 'Stalled') ? patienceMs : undefined;
+  return isStalled === true && !conditions.some(({ type }) => type === 'Stalled')
+    ? stalledAfterMs
+    : undefined;
 }
 
 /** Whether this generation is already `Stalled`, or has been `Reconciling` for long enough. */
 function hasLasted({ conditions }: Reporting, generation: number | undefined, nowMs: number): boolean {
   const known = conditions?.find((one) => isOutlook(one) && one.observedGeneration === generation);
   if (known === undefined) return false;
-  return known.type === 'Stalled' || nowMs - Date.parse(known.lastTransitionTime) >= patienceMs;
+  return known.type === 'Stalled' || nowMs - Date.parse(known.lastTransitionTime) >= stalledAfterMs;
 }
 
 function isOutlook({ type }: Condition): boolean {

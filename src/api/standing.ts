@@ -5,7 +5,7 @@ import type { Member } from './generated/member.ts';
 import type { Network } from './generated/network.ts';
 import { straysOf } from './healing/strays.ts';
 import { musterApiVersion, type Condition, type KubernetesObject } from './meta.ts';
-import { listNetworkTroubles } from './network/network-troubles.ts';
+import { listNetworkProblems } from './network/network-problems.ts';
 import { cannotMoveReason, describeMove } from './placement/move.ts';
 import { isJsonObject, valueAt, asText } from '../base/json-object.ts';
 import { memoize } from '../base/memoize.ts';
@@ -179,7 +179,7 @@ function evaluateMember({ status }: Member): Standing {
 
 function evaluateNetwork(network: Network): Standing {
   const standing = evaluateConditions(listConditions(network));
-  const [trouble] = listNetworkTroubles(network);
+  const [trouble] = listNetworkProblems(network);
   return standing.tone === 'good' && trouble !== undefined
     ? { ...standing, tone: 'warn', reason: `on ${trouble.member} ${trouble.what}` }
     : standing;

@@ -40,7 +40,7 @@ import { createPermissionsQuery } from './queries/permissions.ts';
 import { createUsagesQuery, type ReadSamples } from './queries/usages.ts';
 import { createQuotas } from './quota/quotas.ts';
 import { createKindRegistry } from './registry/create-kind-registry.ts';
-import { createFirstSight } from './registry/fresh-state.ts';
+import { createInitialSync } from './registry/fresh-state.ts';
 import type { KindRegistry } from './registry/kind-registry.ts';
 import { createPathHider, type OwnDirectories } from './hide-host-paths.ts';
 import { containFaults } from './http/contain-faults.ts';
@@ -343,7 +343,7 @@ function buildShared(
     ]),
     signCertificate: deps.signCertificate,
     audit: deps.audit === undefined ? noAuditLog : createAuditLog(deps.audit, { clock, logger, dropped }),
-    firstSight: createFirstSight(store),
+    firstSight: createInitialSync(store),
     awaitInstanceStatus: deps.awaitInstanceStatus,
     findBlock: deps.findBlock ?? (() => undefined),
     extraRoutes: [...(deps.extraRoutes ?? []), createWebRoute({ ...deps, ...logins })],

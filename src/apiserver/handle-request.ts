@@ -21,7 +21,7 @@ import type { ExtraRoute } from './paths/extra-route.ts';
 import { isLxdPath, type LxdHandler, serveLxdRequest } from './paths/lxd-api.ts';
 import type { PathHandler } from './paths/path-handler.ts';
 import type { Query } from './queries/query.ts';
-import type { FirstSight } from './registry/fresh-state.ts';
+import type { InitialSync } from './registry/fresh-state.ts';
 import type { ResourceKind } from './registry/resource-kind.ts';
 import { isReview } from './reviews/answer-review.ts';
 import { type DispatchDeps, dispatch } from './verbs/dispatch.ts';
@@ -33,7 +33,7 @@ import { identify, type IdentifyDeps } from './web/identify.ts';
 export interface RequestDeps extends DispatchDeps, Pick<IdentifyDeps, 'authenticate' | 'sessions'> {
   readonly flow: FlowControl;
   readonly audit: AuditLog;
-  readonly firstSight: FirstSight;
+  readonly firstSight: InitialSync;
   readonly findBlock: () => string | undefined;
   readonly awaitInstanceStatus: ((signal: AbortSignal) => Promise<void>) | undefined;
   readonly pathHandlers: readonly PathHandler[];

@@ -1,4 +1,4 @@
-import { type Capture, type Consistency, findFlaw } from '../api/capture/consistency.ts';
+import { type Capture, type Consistency, findInconsistency } from '../api/capture/consistency.ts';
 import type { Image, ImageSpec } from '../api/generated/image.ts';
 import type { Instance } from '../api/generated/instance.ts';
 import type { StorageVolume } from '../api/generated/storage-volume.ts';
@@ -88,7 +88,7 @@ export function listMissing({ items, missing }: Pick<BackupIndex, 'items' | 'mis
   return [
     ...missing.map((one) => `${nameSubject(one)}: ${one.reason}`),
     ...items.flatMap((one) => {
-      const flaw = findFlaw(one.capture) ?? findSeparateVolume(one, saved);
+      const flaw = findInconsistency(one.capture) ?? findSeparateVolume(one, saved);
       return flaw === undefined ? [] : `a sound copy of ${nameSubject(one)}: ${flaw}`;
     }),
   ];

@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import { basename, dirname, resolve } from 'node:path';
-import { findFlaw } from '../api/capture/consistency.ts';
+import { findInconsistency } from '../api/capture/consistency.ts';
 import { formatTimestamp } from '../api/formats/timestamp.ts';
 import { compareText } from '../base/compare-text.ts';
 import { BackupDirectory } from './backup-directory.ts';
@@ -52,7 +52,7 @@ export function chooseBackup(labels: readonly BackupLabel[], id: string | undefi
   const preferred = whole.length > 0 ? whole : usable;
   const chosen =
     preferred.find(({ state }) => state === 'Complete') ??
-    preferred.find((one) => findFlaw(one) === undefined) ??
+    preferred.find((one) => findInconsistency(one) === undefined) ??
     preferred[0];
   const advice = '"muster backup list PLACE" lists the backups';
   if (chosen === undefined)

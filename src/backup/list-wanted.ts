@@ -34,10 +34,10 @@ export function listWanted(objects: Objects, selection: Selection = {}): readonl
     (image.spec.source.remote ?? image.spec.source.url) === undefined || used.has(keyOf(image));
   return [
     ...instances
-      .filter((one) => one.status?.imageDigest !== undefined && !isRemnant(one))
+      .filter((one) => one.status?.imageDigest !== undefined && !isDiskAlreadyDeleted(one))
       .map((one) => ({ ...describe('Instance', one), type: one.spec.type })),
     ...volumes
-      .filter((one) => one.status?.path !== undefined && !isRemnant(one))
+      .filter((one) => one.status?.path !== undefined && !isDiskAlreadyDeleted(one))
       .map((one) => describe('StorageVolume', one)),
     ...images
       .filter(
@@ -75,7 +75,7 @@ function select(
 }
 
 /** Whether the member has deleted the instance's or volume's disk, and only another finalizer keeps the object. */
-export function isRemnant({
+export function isDiskAlreadyDeleted({
   kind,
   metadata: { deletionTimestamp, finalizers = [] },
 }: KubernetesObject): boolean {

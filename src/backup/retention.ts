@@ -1,4 +1,4 @@
-import { findFlaw } from '../api/capture/consistency.ts';
+import { findInconsistency } from '../api/capture/consistency.ts';
 import { keptBackups } from '../api/cluster/backup.ts';
 import type { BackupScheduleSpec } from '../api/generated/backup-schedule.ts';
 import type { BackupLabel } from './backup-index.ts';
@@ -34,7 +34,7 @@ export function listExpired(
   const recent =
     oldestComplete === undefined ? finished : finished.slice(0, finished.indexOf(oldestComplete));
   const partial = recent.filter(({ state }) => state === 'Partial');
-  const isUntorn = (label: BackupLabel): boolean => findFlaw(label) === undefined;
+  const isUntorn = (label: BackupLabel): boolean => findInconsistency(label) === undefined;
   const byCalendar = (periodOf: (label: BackupLabel) => number | string, count: number): BackupLabel[] =>
     // The later passes also keep a partial backup for each period that has no complete one.
     [complete, finished.filter(isUntorn), finished].flatMap((candidates) =>

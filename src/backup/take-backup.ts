@@ -18,7 +18,7 @@ import type { Chunks } from './backup-store.ts';
 import type { BackupWriter } from './backup-writer.ts';
 import { captureGroup } from './capture/capture-group.ts';
 import { groupSubjects, type Group, alternateNamespaces } from './capture/group-subjects.ts';
-import { isRemnant, listWanted, type Selection, type Wanted } from './list-wanted.ts';
+import { isDiskAlreadyDeleted, listWanted, type Selection, type Wanted } from './list-wanted.ts';
 import type { ContentDeps } from './open-content.ts';
 import { getSubject } from './subject-access.ts';
 import { whileMoving } from './while-moving.ts';
@@ -213,7 +213,7 @@ async function explainLack(
   signal: AbortSignal,
 ): Promise<string | undefined> {
   const stored = await getSubject(clusterApi, one, signal);
-  if (stored?.metadata.uid === one.uid && !isRemnant(stored)) return failure;
+  if (stored?.metadata.uid === one.uid && !isDiskAlreadyDeleted(stored)) return failure;
   if (one.kind !== 'Instance') return undefined;
   const { items } = await clusterApi.list(instances, { namespace: one.namespace }, signal);
   return explainAbsence(one, items, atStart);

@@ -1,4 +1,4 @@
-import { findFlaw } from '../api/capture/consistency.ts';
+import { findInconsistency } from '../api/capture/consistency.ts';
 import { identityOf } from '../api/identity.ts';
 import { systemClock } from '../base/clock.ts';
 import { ignoreReasons } from '../api/api-error.ts';
@@ -92,7 +92,12 @@ async function readBackupTimes({
         identity === undefined || listed === undefined
           ? keyBeside(point, name)
           : keys.get(keyBeside(point, identity));
-      if (key !== undefined && kind === 'Instance' && missing !== true && findFlaw(capture) === undefined)
+      if (
+        key !== undefined &&
+        kind === 'Instance' &&
+        missing !== true &&
+        findInconsistency(capture) === undefined
+      )
         times.set(key, point.spec.takenAt);
     }
   return times;

@@ -35,7 +35,7 @@ export interface ConsensusTiming {
   /** The latency that dqlite assumes. It starts an election after 15 to 30 times this without a leader. */
   readonly networkLatencyMs?: number;
   /** How long a read or write waits for a leader before it fails with `NoQuorum`. */
-  readonly leaderPatienceMs?: number;
+  readonly leaderTimeoutMs?: number;
   /** The number of members without a replica that follow the leader directly. The others follow voters and stand-bys. */
   readonly directSpares?: number;
   /** How long after the start of a Raft round reads need no new one. 0 takes a round for each batch of reads. */

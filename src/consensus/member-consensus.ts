@@ -9,7 +9,7 @@ import { startLink, type Link } from './link/link.ts';
 import type { MemberListenerRoutes } from './link/member-listener.ts';
 import type { HostPort } from './link/split-address.ts';
 import { Departures } from './membership/departures.ts';
-import { LeaveOffice } from './membership/leave-office.ts';
+import { RaftHandover } from './membership/raft-handover.ts';
 import type { Membership, PeerDirectory } from './membership/membership.ts';
 import { mirrorPeers, readPeersFile } from './membership/peers-file.ts';
 import { RaftMembership } from './membership/raft-membership.ts';
@@ -36,7 +36,7 @@ const databaseName = 'dqlite';
 const reserveName = 'reserve';
 // The prefix of the membership keys: peers and tombstones.
 const internalPrefix = '/muster/';
-const defaultPatienceMs = 3_000; // enough for two elections
+const defaultTimeoutMs = 3_000; // enough for two elections
 const bootstrapLimitMs = 30_000;
 
 /** Starts this member's part of the replicated store. Resolves when it serves, with or without a leader. */
@@ -89,7 +89,7 @@ class MemberConsensus implements Consensus {
       transactionIds: createTransactionIds(),
       readStatistics: () => this.#readStatistics(),
       leadership: createLeadershipView(this.#targets),
-      leaderPatienceMs: timing?.leaderPatienceMs ?? defaultPatienceMs,
+      leaderTimeoutMs: timing?.leaderTimeoutMs ?? defaultTimeoutMs,
     });
   }
 
@@ -188,7 +188,7 @@ class MemberConsensus implements Consensus {
     const guard = this.#guardSpace({ membership, keeper, server });
     this.#onClose(keeper.subscribe(() => guard.look()));
     this.#onClose(() => guard.close());
-    const office = new LeaveOffice({
+    const office = new RaftHandover({
       self,
       membership,
       clock,
@@ -325,7 +325,7 @@ interface Running {
   readonly keeper: LeadershipManager;
   readonly server: PeerServer;
   readonly guard: SpaceGuard;
-  readonly office: LeaveOffice;
+  readonly office: RaftHandover;
 }
 
 /** Throws if node 1 has lost its database. Given an empty directory, dqlite would bootstrap a second cluster under that ID. */

@@ -47,12 +47,12 @@ export function createConditionEvents<T extends Reconcilable>(
 
   return {
     report(stored, changed) {
-      for (const { condition, isTrouble, isBookkeeping } of changed) {
+      for (const { condition, isProblem, isBookkeeping } of changed) {
         const id = `${keyOf(stored)} ${condition.type}`;
         held.get(id)?.();
         held.delete(id);
         if (condition.message === '' || (isBookkeeping && !isDeleting(stored.metadata))) continue;
-        if (isTrouble) hold(stored, condition);
+        if (isProblem) hold(stored, condition);
         else events.record(stored, 'Normal', condition.reason, condition.message);
       }
     },

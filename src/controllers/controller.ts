@@ -24,7 +24,7 @@ import {
 import { commitDraft } from './commit-draft.ts';
 import { createConditionEvents, type ConditionEvents, type Reconcilable } from './condition-events.ts';
 import { createOwnWrites, type OwnWrites } from './own-writes.ts';
-import { runSteps, say } from './run-steps.ts';
+import { runSteps, setDraftCondition } from './run-steps.ts';
 
 /** The dependencies that all controllers share. */
 export interface ControllerTools {
@@ -174,7 +174,7 @@ async function reconcileStatus<T extends Reconcilable, Deps>(
   const nowMs = clock.now();
   const result = await runSteps(steps, draft, depsFor(stored), nowMs, signal);
   const summary = findSummary(kind, stored, draft, result.unsettled);
-  if (summary !== undefined) say(draft, readyCondition, summary, nowMs);
+  if (summary !== undefined) setDraftCondition(draft, readyCondition, summary, nowMs);
   if (result.error === undefined && !saysReady(kind))
     draft.status.observedGeneration = stored.metadata.generation;
   const written = await commitDraft(clusterApi, { resource, stored, draft }, signal);

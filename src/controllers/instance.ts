@@ -4,7 +4,7 @@ import { instances as resource } from '../api/generated/resources.ts';
 import { straysOf } from '../api/healing/strays.ts';
 import { findHostAccess } from '../api/instance/host-access.ts';
 import { findRootDisk } from '../api/instance/root-disk.ts';
-import { isHeirOf } from '../api/placement/is-heir-of.ts';
+import { isRenamedFrom } from '../api/placement/is-renamed-from.ts';
 import type { KubernetesObject } from '../api/meta.ts';
 import { clusterName } from '../api/names.ts';
 import { formatKey, keyBeside, keyOf, parseKey } from '../api/resource.ts';
@@ -31,7 +31,7 @@ import { createController, type Controller, type ControllerTools } from './contr
 import { listCarriedVolumes } from './views/carried-volumes.ts';
 import { onCapacity } from './views/on-capacity.ts';
 import { findSharedPool, listSharedVolumes } from './views/shared-storage.ts';
-import { isBeside, onAvailability, onChange, onRelief, quietMs } from './views/wakers.ts';
+import { isBeside, onAvailability, onChange, onUnblocked, quietMs } from './views/wakers.ts';
 import type { World } from './views/world.ts';
 import { expandInstance } from '../api/instance/expand-instance.ts';
 import { formatHeldAddress } from '../api/instance/is-address-refused.ts';
@@ -93,18 +93,18 @@ export function createInstanceController(world: World, tools: ControllerTools): 
               nic?.acls?.includes(parseKey(change.key).name),
             ),
         }),
-        onRelief(storagePools, instances, clock, { when: isNewsToUsers, waits: mayGoOn }),
-        onRelief(networks, instances, clock, { when: isNewsToUsers, waits: mayGoOn }),
-        onRelief(storageVolumes, instances, clock, {
+        onUnblocked(storagePools, instances, clock, { when: isNewsToUsers, waits: mayGoOn }),
+        onUnblocked(networks, instances, clock, { when: isNewsToUsers, waits: mayGoOn }),
+        onUnblocked(storageVolumes, instances, clock, {
           when: isNewsToUsers,
           waits: (instance) => mayGoOn(instance) || instance.status?.move?.volumes !== undefined,
         }),
-        onRelief(placementGroups, instances, clock, { when: isOtherSpec, waits: mayGoOn }),
-        onRelief(informers.restrictions, instances, clock, { when: isOtherSpec, waits: mayGoOn }),
-        onRelief(clusterGroups, instances, clock, { when: isNewsToUsers, waits: mayGoOn }),
+        onUnblocked(placementGroups, instances, clock, { when: isOtherSpec, waits: mayGoOn }),
+        onUnblocked(informers.restrictions, instances, clock, { when: isOtherSpec, waits: mayGoOn }),
+        onUnblocked(clusterGroups, instances, clock, { when: isNewsToUsers, waits: mayGoOn }),
         // Running instances need no requeue: their members check the cluster's grants themselves.
-        onRelief(clusters, instances, clock, { when: isOtherSpec, waits: mayGoOn }),
-        onRelief(snapshots, instances, clock, {
+        onUnblocked(clusters, instances, clock, { when: isOtherSpec, waits: mayGoOn }),
+        onUnblocked(snapshots, instances, clock, {
           when: ({ before, after }) => before?.status?.member !== after?.status?.member,
           waits: mayGoOn,
         }),
@@ -141,7 +141,8 @@ export function buildInstanceDeps(instance: Instance, world: World, clock: Clock
   const { name: ownName, namespace } = instance.metadata;
   // Compares fields, because this runs for thousands of instances and building their keys would be most of the work.
   const isRival = (other: Instance): boolean =>
-    (other.metadata.name !== ownName || other.metadata.namespace !== namespace) && !isHeirOf(instance, other);
+    (other.metadata.name !== ownName || other.metadata.namespace !== namespace) &&
+    !isRenamedFrom(instance, other);
   const referred: ResolvedDeps = {
     images: lookup(informers.images, namespace),
     profiles: lookup(informers.profiles, namespace),

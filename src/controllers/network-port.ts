@@ -6,7 +6,7 @@ import { portAllocation, type PortAllocationDeps } from '../reconcilers/network/
 import { isOtherSpec } from '../runtime/what-changed.ts';
 import { createController, type Controller, type ControllerTools } from './controller.ts';
 import { isOtherLayout } from './views/network-changes.ts';
-import { onChange, onRelief } from './views/wakers.ts';
+import { onChange, onUnblocked } from './views/wakers.ts';
 import type { World } from './views/world.ts';
 
 /** Allocates the addresses of ports. `instance-ports.ts` decides which ports exist. */
@@ -40,7 +40,7 @@ export function createNetworkPortController(
           when: isOtherLayout,
           concerns: (port, { key }) => port.spec.network === key || waits(port),
         }),
-        onRelief(networkPorts, networkPorts, clock, {
+        onUnblocked(networkPorts, networkPorts, clock, {
           when: (change) =>
             change.before?.status?.hwaddr !== undefined &&
             (isOtherSpec(change) ||

@@ -24,7 +24,7 @@ import { withoutPort } from '../base/net/without-port.ts';
 import { createController, type Controller, type ControllerTools } from './controller.ts';
 import { isOtherLayout } from './views/network-changes.ts';
 import { partHolders } from './views/part-holders.ts';
-import { onAvailability, onChange, onUserCount, onRelief } from './views/wakers.ts';
+import { onAvailability, onChange, onUserCount, onUnblocked } from './views/wakers.ts';
 import type { World } from './views/world.ts';
 import { withGrants, type GrantedDeps } from '../reconcilers/network/granted.ts';
 
@@ -99,7 +99,7 @@ export function createNetworkController(world: World, tools: ControllerTools): C
           when: (change) => isOtherLayout(change) || isSubnetChange(change),
         }),
         onChange(members, networks, clock, { when: isOtherAddress, concerns: isJoinedBridge }),
-        onRelief(networkPorts, networks, clock, { when: isOtherSpec, waits: lacksNodeAddress }),
+        onUnblocked(networkPorts, networks, clock, { when: isOtherSpec, waits: lacksNodeAddress }),
       ],
     },
     tools,

@@ -21,7 +21,7 @@ export interface StepsResult {
 
 export interface ConditionNews {
   readonly condition: Condition;
-  readonly isTrouble: boolean;
+  readonly isProblem: boolean;
   readonly isBookkeeping: boolean;
 }
 
@@ -39,46 +39,51 @@ export async function runSteps<T extends HasConditions, Deps>(
   const changed: ConditionNews[] = [];
   const note = (
     { condition: type, isBookkeeping = false }: Step<T, Deps>,
-    saying: ConditionText,
-    isTrouble: boolean,
+    conditionText: ConditionText,
+    isProblem: boolean,
   ) => {
     if (type === undefined) return;
-    const news = say(draft, type, saying, nowMs);
-    if (news !== undefined) changed.push({ condition: news, isTrouble, isBookkeeping });
+    const news = setDraftCondition(draft, type, conditionText, nowMs);
+    if (news !== undefined) changed.push({ condition: news, isProblem, isBookkeeping });
   };
   for (const step of steps) {
     signal.throwIfAborted();
     try {
       const outcome = await step.run(draft, deps, signal);
-      const saying = sayingOf(outcome, step.condition);
-      note(step, saying, outcome.kind === 'blocked');
-      if (outcome.kind === 'waiting') return { changed, unsettled: saying, recheckMs: outcome.recheckMs };
-      if (outcome.kind === 'blocked') return { changed, unsettled: saying };
+      const conditionText = conditionTextOf(outcome, step.condition);
+      note(step, conditionText, outcome.kind === 'blocked');
+      if (outcome.kind === 'waiting')
+        return { changed, unsettled: conditionText, recheckMs: outcome.recheckMs };
+      if (outcome.kind === 'blocked') return { changed, unsettled: conditionText };
     } catch (error) {
       signal.throwIfAborted();
-      const saying: ConditionText = { status: 'Unknown', reason: 'Failed', message: describeError(error) };
-      note(step, saying, true);
-      return { changed, unsettled: saying, error };
+      const conditionText: ConditionText = {
+        status: 'Unknown',
+        reason: 'Failed',
+        message: describeError(error),
+      };
+      note(step, conditionText, true);
+      return { changed, unsettled: conditionText, error };
     }
   }
   return { changed };
 }
 
 /** Sets a condition, and returns it if its status or reason changed. */
-export function say(
+export function setDraftCondition(
   draft: HasConditions,
   type: string,
-  saying: ConditionText,
+  conditionText: ConditionText,
   nowMs: number,
 ): Condition | undefined {
   const { status, metadata } = draft;
-  const change = reportCondition(metadata, status, type, saying, nowMs);
+  const change = reportCondition(metadata, status, type, conditionText, nowMs);
   if (change === undefined) return undefined;
   const { before, after } = change;
   return before?.status === after.status && before.reason === after.reason ? undefined : after;
 }
 
-function sayingOf(outcome: Outcome, condition = ''): ConditionText {
+function conditionTextOf(outcome: Outcome, condition = ''): ConditionText {
   if (outcome.kind !== 'settled') {
     const { reason, message } = outcome;
     const isStalled = outcome.kind === 'blocked' && outcome.isStalled === true;

@@ -26,7 +26,7 @@ import { listNamesakes } from './views/carried-volumes.ts';
 import { viewMaintenance } from './views/maintenance-view.ts';
 import { findAllowedGroups } from './views/place-finder.ts';
 import { findSharedPool } from './views/shared-storage.ts';
-import { isBeside, onAvailability, onChange, onReference, onRelief } from './views/wakers.ts';
+import { isBeside, onAvailability, onChange, onReference, onUnblocked } from './views/wakers.ts';
 import type { World } from './views/world.ts';
 import type { MovingDeps } from '../reconcilers/storagevolume/moving.ts';
 
@@ -83,7 +83,7 @@ export function createStorageVolumeController(world: World, tools: ControllerToo
             status?.member === undefined || [status.member, spec.member].includes(key),
         ),
         // A change to another volume may have freed the name that a waiting volume needs.
-        onRelief(storageVolumes, storageVolumes, clock, {
+        onUnblocked(storageVolumes, storageVolumes, clock, {
           when: (change) =>
             change.before !== undefined &&
             (isOtherSpec(change) || change.before.status?.member !== change.after?.status?.member),
@@ -102,16 +102,16 @@ export function createStorageVolumeController(world: World, tools: ControllerToo
           when: ({ before, after }) => before?.status?.keeper !== after?.status?.keeper,
           concerns: ({ spec }, { key }) => spec.pool === key,
         }),
-        onRelief(informers.storagePools, storageVolumes, clock, {
+        onUnblocked(informers.storagePools, storageVolumes, clock, {
           when: isNewsToUsers,
           waits: (volume) => isArriving(volume) || cannotMove(volume),
         }),
-        onRelief(informers.clusters, storageVolumes, clock, {
+        onUnblocked(informers.clusters, storageVolumes, clock, {
           when: ({ before, after }) => before?.status?.featureLevel !== after?.status?.featureLevel,
           waits: cannotMove,
         }),
-        onRelief(informers.restrictions, storageVolumes, clock, { when: isOtherSpec, waits: isArriving }),
-        onRelief(informers.members, storageVolumes, clock, { when: isOtherSpec, waits: isArriving }),
+        onUnblocked(informers.restrictions, storageVolumes, clock, { when: isOtherSpec, waits: isArriving }),
+        onUnblocked(informers.members, storageVolumes, clock, { when: isOtherSpec, waits: isArriving }),
         onReference(world, resource, clock),
         onChange(profiles, storageVolumes, clock, { when: isOtherSpec, concerns: isBeside }),
         onChange(snapshots, storageVolumes, clock, {

@@ -6,7 +6,7 @@ import { OperatorError } from '../base/operator-error.ts';
 import { readVersion } from '../base/release-root.ts';
 import { parseAddress } from '../membership/client/address.ts';
 import type { MemberConfigEntry } from '../membership/client/join-protocol.ts';
-import { ExpelledError } from '../membership/standing/expelled-error.ts';
+import { MemberRemovedError } from '../membership/standing/member-removed-error.ts';
 import { addDisasterCommands } from './commands/cluster/disaster-commands.ts';
 import type { InitFlags } from './commands/init.ts';
 import type { JoinFlags } from './commands/join.ts';
@@ -255,7 +255,7 @@ async function run(flags: RunFlags): Promise<void> {
   try {
     await runUntilSignal(flags);
   } catch (error) {
-    if (!(error instanceof ExpelledError) || !error.isReleased) throw error;
+    if (!(error instanceof MemberRemovedError) || !error.isReleased) throw error;
     const { resetReleased } = await import('./commands/reset.ts');
     throw await resetReleased(flags, error);
   }

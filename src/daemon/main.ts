@@ -2,7 +2,7 @@
 import { CommanderError } from 'commander';
 import { describeError } from '../base/describe-error.ts';
 import { OperatorError } from '../base/operator-error.ts';
-import { ExpelledError } from '../membership/standing/expelled-error.ts';
+import { MemberRemovedError } from '../membership/standing/member-removed-error.ts';
 import { buildProgram } from './build-program.ts';
 
 function report(error: unknown): number {
@@ -10,7 +10,7 @@ function report(error: unknown): number {
   if (error instanceof CommanderError) return error.exitCode === 0 ? 0 : 2;
   if (error instanceof OperatorError) console.error(`musterd: ${describeError(error)}`);
   else console.error('musterd: unexpected failure:', error);
-  return error instanceof ExpelledError ? ExpelledError.exitCode : 1;
+  return error instanceof MemberRemovedError ? MemberRemovedError.exitCode : 1;
 }
 
 try {

@@ -1,11 +1,11 @@
 import { isUtf8 } from 'node:buffer';
-import { DocumentError, type Remark } from './document-error.ts';
+import { DocumentError, type Diagnostic } from './document-error.ts';
 
 export interface DecodedText {
   /** Without a byte order mark. Bytes that could not be decoded are U+FFFD. */
   readonly text: string;
   /** Set if the text is damaged. */
-  readonly encodingProblem?: Omit<Remark, 'file'>;
+  readonly encodingProblem?: Omit<Diagnostic, 'file'>;
 }
 
 const remedy = 'save the file as UTF-8';

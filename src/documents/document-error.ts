@@ -8,22 +8,22 @@ export interface Place {
 }
 
 /** A problem or warning at a place in a user's file. */
-export interface Remark extends Place {
+export interface Diagnostic extends Place {
   readonly problem: string;
 }
 
 /** Returns `web.yaml:12: problem`, the form that editors can jump to. */
-export function formatRemark({ file, line, problem }: Remark): string {
+export function formatDiagnostic({ file, line, problem }: Diagnostic): string {
   return `${line === undefined ? file : `${file}:${line}`}: ${problem}`;
 }
 
 /** A user's file is wrong at a known place. */
 export class DocumentError extends UsageError {
-  readonly remark: Remark;
+  readonly remark: Diagnostic;
 
   constructor({ file, line }: Place, problem: string) {
     const remark = { file, ...(line !== undefined && { line }), problem };
-    super(formatRemark(remark));
+    super(formatDiagnostic(remark));
     this.remark = remark;
   }
 }

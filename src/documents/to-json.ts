@@ -1,5 +1,5 @@
 import { briefLine } from '../base/plain-line.ts';
-import type { Remark } from './document-error.ts';
+import type { Diagnostic } from './document-error.ts';
 import { isNull, type MappingNode, type ScalarNode, type YamlNode } from './node.ts';
 import { readAsKubectl, readBoolean, readPlain } from './scalars.ts';
 import { describeUnknownKey } from './unknown-key.ts';
@@ -15,7 +15,7 @@ export interface Schema {
   readonly 'x-kubernetes-preserve-unknown-fields'?: boolean;
 }
 
-export interface UnknownKey extends Remark {
+export interface UnknownKey extends Diagnostic {
   /** The path of the mapping that holds the key, such as `spec.resources`. */
   readonly path: string;
 }
@@ -25,12 +25,12 @@ export interface Reading {
   readonly value: unknown;
   readonly unknownKeys: readonly UnknownKey[];
   /** Values that kubectl reads differently. */
-  readonly warnings: readonly Remark[];
+  readonly warnings: readonly Diagnostic[];
 }
 
 interface Findings {
   readonly unknownKeys: UnknownKey[];
-  readonly warnings: Remark[];
+  readonly warnings: Diagnostic[];
 }
 
 /** The limit for each kind of finding. Suggesting the nearest key is slow, and a longer list would not be read. */

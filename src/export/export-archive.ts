@@ -19,7 +19,7 @@ import { removeTemporary, takeTemporary } from '../restore/apply/take-temporary.
 import { read, type Client } from '../restore/client.ts';
 import { startJob } from '../restore/restore-job.ts';
 import { mergeDiff } from '../runtime/commit.ts';
-import { outlastElection } from '../runtime/outlast-election.ts';
+import { retryDuringElection } from '../runtime/retry-during-election.ts';
 import { exportDisk } from './export-disk.ts';
 import { exportVolumes } from './export-volumes.ts';
 import { formatIndex } from './index-entry.ts';
@@ -127,7 +127,7 @@ async function listTaken(
   of: SnapshotOf,
 ): Promise<readonly Snapshot[]> {
   const options = { namespace, fieldSelector: `spec.of.name=${of.name}` };
-  const { items } = await outlastElection(() => clusterApi.list(snapshots, options, signal));
+  const { items } = await retryDuringElection(() => clusterApi.list(snapshots, options, signal));
   // The temporary snapshot of another export could vanish during this one.
   return selectSnapshots(items, of.kind).filter(
     ({ metadata, status }) =>

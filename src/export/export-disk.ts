@@ -11,7 +11,7 @@ import { systemClock } from '../base/clock.ts';
 import { createDeadline, renewWithEach } from '../base/deadline.ts';
 import { openNamelessFile, readRange } from '../base/nameless-file.ts';
 import { streamFile } from '../base/tar/plain-files.ts';
-import { outlastElection } from '../runtime/outlast-election.ts';
+import { retryDuringElection } from '../runtime/retry-during-election.ts';
 import { sendContent } from '../runtime/send-content.ts';
 import type { Client } from '../restore/client.ts';
 
@@ -34,7 +34,7 @@ export async function* exportDisk(
   const { signal } = stall;
   const request = { method: 'GET', path: `${resourcePath(snapshots, metadata)}/content` } as const;
   const open = (): Promise<IncomingMessage> =>
-    outlastElection(() => (signal.throwIfAborted(), sendContent(endpoint, request, signal)));
+    retryDuringElection(() => (signal.throwIfAborted(), sendContent(endpoint, request, signal)));
   let response = await open();
   try {
     yield Buffer.alloc(0);

@@ -62,14 +62,14 @@ export async function commitStatus<T extends Reconcilable>(
 }
 
 /** Sets one of the agent's conditions in the draft. */
-export function say(
+export function setAgentCondition(
   draft: Reconcilable,
   status: NonNullable<Reconcilable['status']>,
   type: string,
-  saying: ConditionText,
+  conditionText: ConditionText,
   nowMs: number,
 ): void {
-  reportCondition(draft.metadata, status, type, saying, nowMs);
+  reportCondition(draft.metadata, status, type, conditionText, nowMs);
 }
 
 /** Every object that the API returns has a UID. */

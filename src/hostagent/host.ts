@@ -15,7 +15,7 @@ import { createImageStore, type ImageStore } from './image/image-store.ts';
 import type { ImageSource } from './image/import-image.ts';
 import type { HostFacts } from './member/host-facts.ts';
 import { createRegistryFinder, type FindInRegistry } from './image/oci/pull-image.ts';
-import { removeWorkshop } from './image/oci/workshop.ts';
+import { removePullWorkspace } from './image/oci/pull-workspace.ts';
 import { listDirectory } from './exec/list-directory.ts';
 import { createLxcDriver } from './instance/lxc/lxc-driver.ts';
 import { readInstanceHost } from './instance/instance-host.ts';
@@ -128,7 +128,7 @@ export async function createHost(deps: HostDeps): Promise<Host> {
   // Errors are ignored: a leftover temporary file is harmless, and must not prevent the agent from starting.
   await Promise.allSettled([places.networks, places.ports, places.records].map(removeDrafts));
   const pulls = await listDirectory(places.pulls);
-  await Promise.allSettled(pulls.map((name) => removeWorkshop(commands, join(places.pulls, name))));
+  await Promise.allSettled(pulls.map((name) => removePullWorkspace(commands, join(places.pulls, name))));
   const ids = createIdBook(lxcHost.idMap, createRecordStore(join(places.records, 'ids')));
   const sessions = createSessionRunner(commands, places.sessions);
   const trees = {

@@ -8,7 +8,7 @@ import { referToTarget } from '../api/operation.ts';
 import { snapshotSources } from '../api/storage/snapshot-source.ts';
 import { waitFor, waitUntil } from '../runtime/wait-for.ts';
 import type { Call } from './call.ts';
-import { diskPatienceMs } from './instances/follow.ts';
+import { diskTimeoutMs } from './instances/follow.ts';
 import { LxdError } from './reply.ts';
 import { create } from './resources/writes.ts';
 import type { CopyJob } from './instances/grant-copy.ts';
@@ -46,7 +46,7 @@ async function followTransfer(
     return status?.phase === 'Completed' || message;
   };
   try {
-    await waitUntil(call, transfers, created, check, diskPatienceMs);
+    await waitUntil(call, transfers, created, check, diskTimeoutMs);
     if (spec.mode === 'Move')
       await waitFor<Instance | StorageVolume>(
         call,

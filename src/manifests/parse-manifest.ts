@@ -2,7 +2,7 @@ import { extname } from 'node:path';
 import type { KubernetesObject } from '../api/meta.ts';
 import { findMeant } from '../base/name-known.ts';
 import type { DecodedText } from '../documents/decode-text.ts';
-import { DocumentError, type Remark } from '../documents/document-error.ts';
+import { DocumentError, type Diagnostic } from '../documents/document-error.ts';
 import type { ExpansionBudget } from '../documents/limits.ts';
 import { childOf, textOf, type Entry, type MappingNode, type YamlNode } from '../documents/node.ts';
 import { parseDocuments } from '../documents/parse-yaml.ts';
@@ -22,7 +22,7 @@ export interface ManifestNodes {
   readonly file: string;
   /** One node for each object. Each has `apiVersion`, `kind` and `metadata.name`. */
   readonly nodes: readonly MappingNode[];
-  readonly warnings: readonly Remark[];
+  readonly warnings: readonly Diagnostic[];
 }
 
 export interface ManifestObject {
@@ -39,7 +39,7 @@ export interface ManifestObject {
 export interface ParsedFile {
   readonly file: string;
   readonly objects: readonly ManifestObject[];
-  readonly warnings: readonly Remark[];
+  readonly warnings: readonly Diagnostic[];
 }
 
 const listKeys = ['apiVersion', 'items', 'kind', 'metadata'];
@@ -49,7 +49,7 @@ export function parseManifest(
   manifest: ManifestText,
   budget: ExpansionBudget,
   read?: () => EventStream,
-): ManifestNodes | Remark {
+): ManifestNodes | Diagnostic {
   const { file, text, encodingProblem } = manifest;
   const damage = encodingProblem && { ...encodingProblem, file };
   if (manifest.isChosen !== true && /[A-Z]/.test(extname(file))) {
@@ -110,7 +110,7 @@ function hasDamagedText(node: YamlNode): boolean {
 function listObjects(
   given: YamlNode,
   inherited: ReadonlyMap<string, Entry>,
-  warnings: Remark[],
+  warnings: Diagnostic[],
 ): MappingNode[] {
   if (given.kind !== 'mapping')
     throw new DocumentError(given, 'a manifest must be a mapping with apiVersion, kind and metadata');
@@ -132,7 +132,7 @@ function listObjects(
   return [node];
 }
 
-function listItems(list: MappingNode, itemKind: string, warnings: Remark[]): MappingNode[] {
+function listItems(list: MappingNode, itemKind: string, warnings: Diagnostic[]): MappingNode[] {
   // Reading the list as empty would prune its objects.
   if (!list.entries.has('items')) throw findMisspelt(list, 'items', '') ?? missing(list, 'items');
   const items = childOf(list, 'items');

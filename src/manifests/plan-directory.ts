@@ -1,5 +1,5 @@
 import type { KubernetesObject } from '../api/meta.ts';
-import type { Remark } from '../documents/document-error.ts';
+import type { Diagnostic } from '../documents/document-error.ts';
 import { listDroppedKeys } from './explain-keys.ts';
 import type { Inventory } from './inventory.ts';
 import { compareByDependency, describeRef, formatRef, refOf, type ObjectRef } from './object-ref.ts';
@@ -14,8 +14,8 @@ export interface DirectoryPlan {
   readonly apply: readonly DesiredObject[];
   /** The objects to delete, in order. */
   readonly prune: readonly ObjectRef[];
-  readonly problems: readonly Remark[];
-  readonly warnings: readonly Remark[];
+  readonly problems: readonly Diagnostic[];
+  readonly warnings: readonly Diagnostic[];
   /** The directory's new inventory. */
   readonly inventory: Inventory;
 }
@@ -28,15 +28,15 @@ export type CompleteObject = (object: KubernetesObject) => KubernetesObject;
  * can be read again.
  */
 export function planDirectory(
-  files: readonly (ParsedFile | Remark)[],
+  files: readonly (ParsedFile | Diagnostic)[],
   before: Inventory,
   complete: CompleteObject,
 ): DirectoryPlan {
   const apply: DesiredObject[] = [];
-  const problems: Remark[] = [];
+  const problems: Diagnostic[] = [];
   const inventory = new Map<string, readonly ObjectRef[]>();
   const owners = new Map<string, string>();
-  const warnings: Remark[] = [];
+  const warnings: Diagnostic[] = [];
   for (const file of files) {
     const found = listProblems(file, complete);
     if ('problem' in file || found.length > 0) {
@@ -74,7 +74,7 @@ export function planDirectory(
 }
 
 /** An unknown key in `metadata` fails its whole file: with a misspelled `namespace`, the object that was meant would be pruned. */
-function listProblems(file: ParsedFile | Remark, complete: CompleteObject): readonly Remark[] {
+function listProblems(file: ParsedFile | Diagnostic, complete: CompleteObject): readonly Diagnostic[] {
   if ('problem' in file) return [file];
   return file.objects.flatMap(({ object, unknownKeys }) =>
     unknownKeys.length === 0 ? [] : listDroppedKeys({ object: complete(object), unknownKeys }),

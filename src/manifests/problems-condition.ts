@@ -1,13 +1,13 @@
 import { setCondition } from '../api/conditions.ts';
 import type { Condition } from '../api/meta.ts';
 import { briefLine } from '../base/plain-line.ts';
-import { formatRemark, type Remark } from '../documents/document-error.ts';
+import { formatDiagnostic, type Diagnostic } from '../documents/document-error.ts';
 
 export interface Findings {
   /** Messages about what was not applied. */
-  readonly problems: readonly Remark[];
+  readonly problems: readonly Diagnostic[];
   /** Messages about what was applied, but perhaps not as its author meant. */
-  readonly warnings: readonly Remark[];
+  readonly warnings: readonly Diagnostic[];
 }
 
 export const problemsCondition = 'ManifestProblems';
@@ -27,10 +27,10 @@ export function reportFindings(
   setCondition(status, { type: problemsCondition, status: 'True', reason, message: summarize(all) }, nowMs);
 }
 
-export function summarize([first, ...others]: readonly Remark[]): string {
+export function summarize([first, ...others]: readonly Diagnostic[]): string {
   return `${first === undefined ? '' : formatBriefly(first)}${others.length > 0 ? ` (and ${others.length} more)` : ''}`;
 }
 
-export function formatBriefly(remark: Remark): string {
-  return briefLine(formatRemark(remark), 600);
+export function formatBriefly(remark: Diagnostic): string {
+  return briefLine(formatDiagnostic(remark), 600);
 }

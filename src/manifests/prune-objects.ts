@@ -1,7 +1,7 @@
 import type { KubernetesObject } from '../api/meta.ts';
 import { manifestAnnotation } from '../api/names.ts';
 import { describeError } from '../base/describe-error.ts';
-import type { Remark } from '../documents/document-error.ts';
+import type { Diagnostic } from '../documents/document-error.ts';
 import type { ClusterApi } from '../runtime/cluster-api.ts';
 import { vanishedFile } from './inventory.ts';
 import type { Kinds } from './kinds.ts';
@@ -21,7 +21,7 @@ export interface Pruning {
   readonly deleted: ObjectRef[];
   /** Objects that were spared or could not be deleted. They stay in the inventory. */
   readonly remaining: ObjectRef[];
-  readonly problems: Remark[];
+  readonly problems: Diagnostic[];
 }
 
 /** Deletes those of the objects whose annotation still names this source. */

@@ -4,13 +4,13 @@ import path from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { describeError } from '../base/describe-error.ts';
 import { decodeLeniently } from '../documents/decode-text.ts';
-import { DocumentError, type Remark } from '../documents/document-error.ts';
+import { DocumentError, type Diagnostic } from '../documents/document-error.ts';
 import { isManifest } from '../documents/is-manifest.ts';
 import { readBytes } from '../documents/read-text.ts';
 import type { ManifestText } from './parse-manifest.ts';
 
 /** The files of a manifest directory, sorted by name. Names are relative to the directory. */
-export type DirectoryFiles = readonly (ManifestText | Remark)[];
+export type DirectoryFiles = readonly (ManifestText | Diagnostic)[];
 
 /**
  * Reads every manifest below the directory. A file whose text is unchanged is the same object as in the previous result.
@@ -28,7 +28,7 @@ export function createDirectoryReader(directory: string): DirectoryReader {
   return async ({ trustsTimestamps }) => {
     const names = (await readdir(directory, { recursive: true })).filter(isManifest).toSorted();
     const next = new Map<string, KnownFile>();
-    const files: (ManifestText | Remark)[] = [];
+    const files: (ManifestText | Diagnostic)[] = [];
     for (const file of names) {
       try {
         const found = await readManifest(path.join(directory, file), file, known.get(file), trustsTimestamps);

@@ -2,7 +2,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { watch } from 'chokidar';
 import type { Clock } from '../base/clock.ts';
 import { describeError } from '../base/describe-error.ts';
-import { formatRemark, type Remark } from '../documents/document-error.ts';
+import { formatDiagnostic, type Diagnostic } from '../documents/document-error.ts';
 import { backoffMs, isAborted, pause, type Random } from '../runtime/backoff.ts';
 import type { ClusterApi } from '../runtime/cluster-api.ts';
 import type { EventRecorder } from '../runtime/record-event.ts';
@@ -125,16 +125,16 @@ function createReporter(
       kind: 'ConfigMap',
       metadata: { ...inventory.metadata, ...inventoryName(source.id) },
     };
-    const isNew = (found: Remark): boolean => !told.has(formatRemark(found));
+    const isNew = (found: Diagnostic): boolean => !told.has(formatDiagnostic(found));
     for (const found of problems.filter(isNew)) {
       logger.warn({ ...found }, 'a manifest was not applied');
-      events.record(about, 'Warning', 'ManifestNotApplied', formatRemark(found));
+      events.record(about, 'Warning', 'ManifestNotApplied', formatDiagnostic(found));
     }
     for (const found of warnings.filter(isNew)) {
       logger.warn({ ...found }, 'a manifest has a warning');
-      events.record(about, 'Warning', 'ManifestWarning', formatRemark(found));
+      events.record(about, 'Warning', 'ManifestWarning', formatDiagnostic(found));
     }
-    const now = new Set([...problems, ...warnings].map(formatRemark));
+    const now = new Set([...problems, ...warnings].map(formatDiagnostic));
     if (told.size > 0 && now.size === 0) logger.info({}, 'all manifests are applied again');
     told = now;
   };

@@ -1,6 +1,6 @@
 import { configMaps, type ConfigMap } from '../api/builtin.ts';
 import type { Logger } from '../base/logger.ts';
-import type { Remark } from '../documents/document-error.ts';
+import type { Diagnostic } from '../documents/document-error.ts';
 import { createExpansionBudget } from '../documents/limits.ts';
 import type { ClusterApi } from '../runtime/cluster-api.ts';
 import { isApplied, type AppliedObjects } from './applied-objects.ts';
@@ -117,7 +117,7 @@ async function applyOne(
   { clusterApi, logger, kinds, source, known, applied }: ApplyContext,
   desired: DesiredObject,
   signal: AbortSignal,
-): Promise<Remark | undefined> {
+): Promise<Diagnostic | undefined> {
   const { object, file, line } = desired;
   const ref = refOf(object);
   const key = formatRef(ref);
@@ -148,7 +148,7 @@ export function parseDirectory(
   files: DirectoryFiles,
   definitions: readonly Definition[],
   cache: ParseCache,
-): readonly (ParsedFile | Remark)[] {
+): readonly (ParsedFile | Diagnostic)[] {
   const budget = createExpansionBudget(
     files.reduce((sum, file) => sum + ('text' in file ? file.text.length : 0), 0),
   );

@@ -7,7 +7,7 @@ import { images } from '../api/generated/resources.ts';
 import { classifyProgress, findUnplaced } from '../api/instance/instance-progress.ts';
 import { withoutIdentity } from '../api/instance/without-history.ts';
 import type { KubernetesObject } from '../api/meta.ts';
-import { patienceMs } from '../api/report-condition.ts';
+import { stalledAfterMs } from '../api/report-condition.ts';
 import { asObject } from '../base/json-object.ts';
 import { applyMergePatch } from '../base/merge-patch.ts';
 import { mergeDiff } from '../runtime/commit.ts';
@@ -87,7 +87,7 @@ export function buildCopyTarget(target: Target, name: string, spec: object): Ope
 }
 
 /** Returns the original with the disks that its copy would get. The patch has not been validated yet. */
-export function foreseeCopy<T extends Target>({ spec }: Operation, original: T): T {
+export function predictCopy<T extends Target>({ spec }: Operation, original: T): T {
   const { devices, pool, profiles } = asObject(
     applyMergePatch(buildCopySpec(original), spec.to?.patch ?? {}),
   );
@@ -134,7 +134,7 @@ function followCopy({ nowMs, operation }: Facts<Target | undefined>, result: Tar
   if (hasDisk(result) && (result.metadata.generation ?? 1) > 1) return succeed();
   if (isGrantAwaited(operation, result, nowMs)) return { kind: 'wait', message: 'waiting for a grant' };
   // A stopped copy does not wait for a member with free capacity.
-  const isOld = nowMs - Date.parse(result.metadata.creationTimestamp ?? '') > patienceMs;
+  const isOld = nowMs - Date.parse(result.metadata.creationTimestamp ?? '') > stalledAfterMs;
   const unplaced = isInstance(result) && isOld ? findUnplaced(result) : undefined;
   return unplaced === undefined ? follow(classifyProgress(result)) : fail('Unplaced', unplaced);
 }

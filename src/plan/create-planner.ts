@@ -1,5 +1,5 @@
 import { apiError } from '../api/api-error.ts';
-import { findShareholder } from '../apiserver/authn/user.ts';
+import { findRateLimitKey } from '../apiserver/authn/user.ts';
 import type { Planner } from '../apiserver/planner.ts';
 import { Counts } from '../base/counts.ts';
 import { describeStack } from '../base/describe-error.ts';
@@ -14,7 +14,7 @@ export function createPlanner(logger: Logger): Planner {
   const running = new Counts();
   return {
     async answerPlan(deps, exchange, user) {
-      const holder = findShareholder(user.name);
+      const holder = findRateLimitKey(user.name);
       if (!running.hasShareFor(holder, plansAtOnce.total) || running.of(holder) >= plansAtOnce.perUser)
         throw apiError('TooManyRequests', 'too many plans are being computed; try again', {
           retryAfterSeconds: 1,

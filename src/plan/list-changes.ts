@@ -9,7 +9,7 @@ import { viewStore } from '../apiserver/admission/store-view.ts';
 import type { User } from '../apiserver/authn/user.ts';
 import type { Authorizer } from '../apiserver/authz/authorizer.ts';
 import { matchesLabels, parseLabelSelector } from '../apiserver/selectors/label-selector.ts';
-import type { Remark } from '../documents/document-error.ts';
+import type { Diagnostic } from '../documents/document-error.ts';
 import { gitFieldManager } from '../manifests/git/find-drift.ts';
 import { listPruned } from '../manifests/git/list-pruned.ts';
 import { parseCommit, type ParsedCommit } from '../manifests/git/parse-commit.ts';
@@ -31,7 +31,7 @@ export interface ChangeList {
   readonly changes: readonly ListedChange[];
   readonly kinds: Kinds;
   readonly serverSide: PlanSpec['serverSide'];
-  readonly warnings: readonly Remark[];
+  readonly warnings: readonly Diagnostic[];
 }
 
 interface Caller {
@@ -140,7 +140,7 @@ function findUnnamed({
   object: { apiVersion, kind, metadata },
   file = '',
   line,
-}: ListedChange): readonly Remark[] {
+}: ListedChange): readonly Diagnostic[] {
   const names: readonly unknown[] = [apiVersion, kind, metadata.name, metadata.namespace ?? ''];
   if (names.every((name) => typeof name === 'string')) return [];
   return [
@@ -156,7 +156,7 @@ function asDeletion(object: KubernetesObject): ListedChange {
   return { action: 'Delete', object };
 }
 
-function refuseProblems(problems: readonly Remark[]): void {
+function refuseProblems(problems: readonly Diagnostic[]): void {
   if (problems.length > 0)
     throw apiError('BadRequest', problems.slice(0, maxProblems).map(formatBriefly).join('\n'));
 }

@@ -7,7 +7,7 @@ import { longestDiskWorkMs } from '../api/storage/disk-work.ts';
 import { systemClock, type Clock } from '../base/clock.ts';
 import type { ApiEndpoint } from '../runtime/api-connection.ts';
 import type { ClusterApi } from '../runtime/cluster-api.ts';
-import { outlastElection } from '../runtime/outlast-election.ts';
+import { retryDuringElection } from '../runtime/retry-during-election.ts';
 import { pollUntil, watchUntil } from '../runtime/watch-until.ts';
 
 /** An API client for one user, on a member or in the CLI. Every step of a restore is an ordinary request of that user. */
@@ -39,7 +39,7 @@ export function read<T extends KubernetesObject>(
   resource: Resource<T>,
   name: string,
 ): Promise<T | undefined> {
-  return outlastElection(() => clusterApi.get(resource, { namespace, name }, signal));
+  return retryDuringElection(() => clusterApi.get(resource, { namespace, name }, signal));
 }
 
 /** Polls a condition that spans several objects. Returns false if `isDone` has not returned true within the time. */
@@ -105,7 +105,7 @@ export function tryCreate<T extends KubernetesObject>(
   resource: Resource<T>,
   object: T,
 ): Promise<T> {
-  return outlastElection(() => clusterApi.create(resource, object, signal, { isDryRun: true }));
+  return retryDuringElection(() => clusterApi.create(resource, object, signal, { isDryRun: true }));
 }
 
 export async function listAll<T extends KubernetesObject>(
@@ -114,6 +114,6 @@ export async function listAll<T extends KubernetesObject>(
   scope: { readonly namespace?: string } = {},
 ): Promise<readonly T[]> {
   const { apiVersion, kind } = resource;
-  const { items } = await outlastElection(() => clusterApi.list(resource, scope, signal));
+  const { items } = await retryDuringElection(() => clusterApi.list(resource, scope, signal));
   return items.map((one) => ({ ...one, apiVersion, kind }));
 }

@@ -22,12 +22,12 @@ import { createClusterApi } from '../runtime/create-cluster-api.ts';
 import { createInformer } from '../runtime/create-informer.ts';
 import type { Informer } from '../runtime/informer.ts';
 import { ownKeys } from '../runtime/key-stream.ts';
-import { outlastElection } from '../runtime/outlast-election.ts';
+import { retryDuringElection } from '../runtime/retry-during-election.ts';
 import { retryOnConflict } from '../runtime/retry-on-conflict.ts';
 import { createWorkQueue, type WorkResult } from '../runtime/work-queue.ts';
 import { longestRunMs } from './apply/claim-instances.ts';
 import { finishSwaps } from './apply/swap-disks.ts';
-import { findRivals } from './plan/plan-refill.ts';
+import { findConflicts } from './plan/plan-refill.ts';
 import type { Job } from './restore-job.ts';
 import { runRestore, type Outcome, type RunDeps } from './run-restore.ts';
 import { nameContentsSecret } from './sources/read-contents.ts';
@@ -211,7 +211,7 @@ function watch(
       lost.abort(new Error('another member has taken over the restore'));
     if ((seen?.metadata.deletionTimestamp ?? claimed.metadata.deletionTimestamp) !== undefined)
       deleted.abort(new Error('the BackupRestore was deleted'));
-    const { newer } = findRivals(claimed, informer.list());
+    const { newer } = findConflicts(claimed, informer.list());
     if (newer !== undefined) deleted.abort(new Error(`superseded by BackupRestore ${newer.metadata.name}`));
   };
   check();
@@ -226,7 +226,7 @@ async function writeStatus(
   signal: AbortSignal,
 ): Promise<BackupRestore> {
   return retryOnConflict(async () => {
-    const stored = await outlastElection(() => clusterApi.get(resource, claimed.metadata, signal));
+    const stored = await retryDuringElection(() => clusterApi.get(resource, claimed.metadata, signal));
     if (
       stored === undefined ||
       stored.metadata.uid !== claimed.metadata.uid ||
@@ -244,6 +244,6 @@ async function writeStatus(
     if (isRestoreFinished({ ...stored, status }))
       setCondition(status, { type: isSuccess ? 'Complete' : 'Failed', status: 'True', ...text }, clock.now());
     const draft = { ...stored, status };
-    return outlastElection(() => commit(clusterApi, { resource, stored, draft, fieldManager }, signal));
+    return retryDuringElection(() => commit(clusterApi, { resource, stored, draft, fieldManager }, signal));
   });
 }

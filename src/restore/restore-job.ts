@@ -7,7 +7,7 @@ import type { KubernetesObject } from '../api/meta.ts';
 import type { Resource } from '../api/resource.ts';
 import { snapshotSources } from '../api/storage/snapshot-source.ts';
 import type { WhileIdle } from '../base/fair-queue.ts';
-import { electionReasons, outlastElection } from '../runtime/outlast-election.ts';
+import { electionReasons, retryDuringElection } from '../runtime/retry-during-election.ts';
 import { retryOnConflict } from '../runtime/retry-on-conflict.ts';
 import { listAll, read, type Client } from './client.ts';
 import { findResource, selectKind } from './kinds.ts';
@@ -67,10 +67,10 @@ export async function createMarked<T extends KubernetesObject>(
   job.created?.push(marked);
   try {
     // Not cancellable: an interrupted request could take effect after the cleanup.
-    return await outlastElection(() => clusterApi.create(resource, marked, lasting));
+    return await retryDuringElection(() => clusterApi.create(resource, marked, lasting));
   } catch (error) {
     // If the first request was stored although its response was lost, the retry is rejected.
-    const found = await outlastElection(() =>
+    const found = await retryDuringElection(() =>
       job.own.clusterApi.get(resource, object.metadata, lasting),
     ).catch(ignoreReasons('Forbidden'));
     if (found !== undefined && isCreatedBy(job, found)) return found;
@@ -88,7 +88,7 @@ export function patch<T extends KubernetesObject>(
 ): Promise<T> {
   const options = { isDryRun, ...(change.status && ({ subresource: 'status' } as const)) };
   const conditional = { ...change, metadata: { ...change.metadata, uid: metadata.uid } };
-  return outlastElection(() => clusterApi.mergePatch(resource, metadata, conditional, options, lasting));
+  return retryDuringElection(() => clusterApi.mergePatch(resource, metadata, conditional, options, lasting));
 }
 
 /** Fails with a conflict if the object has changed since it was read. */
@@ -120,7 +120,7 @@ export async function remove<T extends KubernetesObject>(
   { metadata }: T,
 ): Promise<void> {
   const purge = purges && resource.kind in snapshotSources;
-  await outlastElection(() =>
+  await retryDuringElection(() =>
     clusterApi.delete(resource, metadata, { uid: metadata.uid ?? '', requestedBy, purge }, lasting),
   ).catch((error: unknown) => {
     // The name now belongs to another object.

@@ -26,7 +26,7 @@ import { listAll, poll } from './client.ts';
 import { restoredKinds } from './kinds.ts';
 import { checkSpace } from './plan/check-space.ts';
 import { listAffected } from './plan/list-affected.ts';
-import { findRivals, planRefill } from './plan/plan-refill.ts';
+import { findConflicts, planRefill } from './plan/plan-refill.ts';
 import { isOnline, type ClusterFacts, type RestorePlan, type Subject } from './plan/restore-plan.ts';
 import { listPresent, patchIfUnchanged, type Job } from './restore-job.ts';
 import { openBackupSource, openUploadSource } from './sources/backup-source.ts';
@@ -131,7 +131,7 @@ async function prepareRefill({ own, restore, report }: Job): Promise<void> {
     const disks = [...(await listAll(own, instances)), ...(await listAll(own, storageVolumes))];
     const facts = { members: await listAll(own, members), pools: await listAll(own, storagePools) };
     const pools = planRefill(restore, { ...facts, disks, restores });
-    const { older } = findRivals(restore, restores);
+    const { older } = findConflicts(restore, restores);
     if (older !== undefined)
       await report(`waiting for BackupRestore ${older.metadata.name}`, { phase: 'Pending' });
     // Clearing the status makes the cluster create each pool again. Storage that still exists is reused, and nothing in

@@ -7,7 +7,7 @@ import { watchUntil, type Waiter } from './watch-until.ts';
 /** Returns true when done, or else what is being waited for. Throws to give up. */
 export type Check<T> = (object: T) => string | true;
 
-const defaultPatienceMs = 120_000;
+const defaultTimeoutMs = 120_000;
 
 /**
  * Watches an object, unless the version that the caller has already passes `check`. Returns undefined once it is deleted. Throws when `check` has
@@ -18,7 +18,7 @@ export async function waitFor<T extends KubernetesObject>(
   resource: Resource<T>,
   given: T,
   check: Check<T>,
-  patience: number | ((object: T) => number | undefined) = defaultPatienceMs,
+  patience: number | ((object: T) => number | undefined) = defaultTimeoutMs,
 ): Promise<T | undefined> {
   const { clock = systemClock } = waiter;
   const first = check(given);
@@ -29,9 +29,9 @@ export async function waitFor<T extends KubernetesObject>(
     const state = check(seen);
     if (state === true) return { found: seen };
     if (state !== last.state) last = { state, sinceMs: clock.monotonicMs(), object: seen };
-    const patienceMs = typeof patience === 'number' ? patience : (patience(last.object) ?? defaultPatienceMs);
-    if (clock.monotonicMs() - last.sinceMs < patienceMs) return undefined;
-    throw new Error(`Gave up after ${patienceMs / 1_000} s: ${state}`);
+    const timeoutMs = typeof patience === 'number' ? patience : (patience(last.object) ?? defaultTimeoutMs);
+    if (clock.monotonicMs() - last.sinceMs < timeoutMs) return undefined;
+    throw new Error(`Gave up after ${timeoutMs / 1_000} s: ${state}`);
   });
   return found;
 }

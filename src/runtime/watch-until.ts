@@ -3,7 +3,7 @@ import type { KubernetesObject } from '../api/meta.ts';
 import { formatKey, type ObjectName, type Resource } from '../api/resource.ts';
 import { systemClock, type Clock } from '../base/clock.ts';
 import type { ClusterApi, ListOptions, ObjectList } from './cluster-api.ts';
-import { electionReasons, outlastElection } from './outlast-election.ts';
+import { electionReasons, retryDuringElection } from './retry-during-election.ts';
 
 export interface Waiter {
   readonly clusterApi: ClusterApi;
@@ -97,7 +97,7 @@ async function follow<T extends KubernetesObject, Result>(
     }
   };
   for (let mayWatch = true; ;) {
-    const list = await outlastElection(readOrEnd);
+    const list = await retryDuringElection(readOrEnd);
     if ('result' in list) return list.result;
     known = list.items;
     const first = await evaluate(known);

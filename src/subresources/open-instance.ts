@@ -1,7 +1,7 @@
 import { apiError } from '../api/api-error.ts';
 import type { Instance } from '../api/generated/instance.ts';
 import { findOverwrite } from '../api/instance/claim.ts';
-import { isHeldStill } from '../api/placement/move.ts';
+import { isHeldForHandover } from '../api/placement/move.ts';
 import { isHostError } from '../hostagent/exec/host-error.ts';
 import type { InstanceDriver, InstanceObservation } from '../hostagent/instance/driver.ts';
 import { instanceHostName } from '../hostagent/instance/names.ts';
@@ -17,7 +17,7 @@ export async function openInstance<T>(
   const notRunning = (): Error =>
     apiError('Conflict', `instance ${name} is not running: "muster start ${name}" starts it`);
   // Writes to the disk would now be lost, because it is being moved or renamed.
-  if (isHeldStill({ status }) && when !== 'in any state')
+  if (isHeldForHandover({ status }) && when !== 'in any state')
     throw apiError('Conflict', `instance ${name} is being moved or renamed; try again when that is done`);
   const claim = findOverwrite({ status });
   if (claim?.keepsStopped === true && when !== 'in any state')

@@ -8,7 +8,7 @@ import { getSystemErrorMap } from 'node:util';
 import { apiError, type StatusReason } from '../api/api-error.ts';
 import type { Instance } from '../api/generated/instance.ts';
 import { findUnresolved } from '../api/instance/instance-progress.ts';
-import { isHeldStill } from '../api/placement/move.ts';
+import { isHeldForHandover } from '../api/placement/move.ts';
 import { breakOff } from '../apiserver/http/exchange.ts';
 import { isTrue } from '../apiserver/http/request-info.ts';
 import type { SubresourceRequest } from '../apiserver/subresources/streamed-subresource.ts';
@@ -218,7 +218,7 @@ async function requireSameDisk(
   { action, path }: FileWork,
 ): Promise<void> {
   const [before, now] = [object, await readAgain()] as unknown as [Instance, Instance]; // both are stored Instances
-  if (!isHeldStill(now) && now.status?.epoch === before.status?.epoch) return;
+  if (!isHeldForHandover(now) && now.status?.epoch === before.status?.epoch) return;
   throw apiError(
     'Conflict',
     `${action} ${path}: the instance moved during the request, so the change may be lost; repeat it`,

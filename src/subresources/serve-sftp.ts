@@ -2,7 +2,7 @@ import { apiError, isApiError } from '../api/api-error.ts';
 import { channelProtocols } from '../api/formats/channels.ts';
 import type { Instance } from '../api/generated/instance.ts';
 import { musterGroup } from '../api/meta.ts';
-import { isHeldStill } from '../api/placement/move.ts';
+import { isHeldForHandover } from '../api/placement/move.ts';
 import { serveChannels } from '../apiserver/channels/serve-channels.ts';
 import { chooseProtocol } from '../apiserver/channels/take-connection.ts';
 import type { SubresourceRequest } from '../apiserver/subresources/streamed-subresource.ts';
@@ -88,7 +88,7 @@ export async function whileItStays(
 /** A session can last for days, and must neither keep a deleted disk busy nor write to one that has been copied away. */
 function hasLeft(before: Instance, now: Instance): boolean {
   const isDeleted = now.metadata.uid !== before.metadata.uid || now.metadata.deletionTimestamp !== undefined;
-  return isDeleted || isHeldStill(now) || now.status?.epoch !== before.status?.epoch;
+  return isDeleted || isHeldForHandover(now) || now.status?.epoch !== before.status?.epoch;
 }
 
 /** Throws unless the user also has `verb` on the subresource. SFTP and rsync are authorized as `update`, but read and delete too. */

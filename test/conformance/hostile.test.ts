@@ -77,10 +77,10 @@ describe('apiserver: hostile input', function () {
   }
 
   /** What comes back until the server ends the connection, or the patience does. */
-  function readAll(socket: Socket, patienceMs: number): Promise<string> {
+  function readAll(socket: Socket, timeoutMs: number): Promise<string> {
     return new Promise((resolve) => {
       const chunks: Buffer[] = [];
-      const timer = setTimeout(() => socket.destroy(), patienceMs);
+      const timer = setTimeout(() => socket.destroy(), timeoutMs);
       socket.on('data', (chunk: Buffer) => chunks.push(chunk));
       socket.on('error', () => undefined);
       socket.on('close', () => {
@@ -90,9 +90,9 @@ describe('apiserver: hostile input', function () {
     });
   }
 
-  async function exchange(text: string, patienceMs = 2_000): Promise<string> {
+  async function exchange(text: string, timeoutMs = 2_000): Promise<string> {
     const socket = await openTls();
-    const answer = readAll(socket, patienceMs);
+    const answer = readAll(socket, timeoutMs);
     socket.write(text, 'latin1', () => undefined);
     return answer;
   }

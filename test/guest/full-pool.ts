@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { systemClock as clock } from '../../src/base/clock.ts';
-import type { InstanceSpec } from '../../src/hostagent/instance/driver.ts';
+import type { RuntimeSpec } from '../../src/hostagent/instance/driver.ts';
 import { planInstance } from '../../src/hostagent/instance/plan.ts';
 import { Monitor } from '../../src/hostagent/instance/qemu/monitor.ts';
 import { findRawDevice } from '../../src/hostagent/storage/raw/raw-device.ts';
@@ -60,7 +60,7 @@ describe('a VM in a thin pool of LVM', () => {
     guest.run(`cd /tmp; as -o boot.o boot.s; ld -Ttext=0x7c00 -e 0x7c00 --oformat=binary -o boot boot.o
       dd if=boot of=${device} conv=fsync status=none`);
 
-    const spec: InstanceSpec = {
+    const spec: RuntimeSpec = {
       name,
       uid: 'u',
       epoch: 1,

@@ -2,7 +2,7 @@ import { connect, type ConnectionOptions } from 'node:tls';
 import type { ClientTls } from '../support/apiserver/api-client.ts';
 import type { Answer } from './evaluate.ts';
 
-const patienceMs = 10_000;
+const timeoutMs = 10_000;
 
 /** Sends bytes as they are on a connection of their own; resolves with all that comes back until it ends. */
 export function exchangeBytes(
@@ -23,7 +23,7 @@ export function exchangeBytes(
       ALPNProtocols: [alpn],
       rejectUnauthorized: false,
     });
-    const late = setTimeout(() => socket.destroy(), patienceMs);
+    const late = setTimeout(() => socket.destroy(), timeoutMs);
     socket.on('secureConnect', () => {
       socket.setNoDelay(true).setTimeout(quietMs).write(bytes);
     });

@@ -5,7 +5,7 @@ import type { Target } from './target.ts';
 
 // Where somebody without a login has a body to send.
 const paths = ['/muster/v1/join', '/muster/v1/join/questions', '/muster/v1/trust'];
-const patienceMs = 30_000;
+const timeoutMs = 30_000;
 
 const body = fc.record({
   path: fc.constantFrom(...paths),
@@ -44,7 +44,7 @@ function begin(
     socket.once('secureConnect', () => socket.write(`${head}${start}${' '.repeat(bytes)}`, done));
     // An answer before the end is a refusal.
     socket.on('error', done).on('close', done).on('data', done);
-    setTimeout(done, patienceMs).unref();
+    setTimeout(done, timeoutMs).unref();
   });
 }
 

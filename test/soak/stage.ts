@@ -25,7 +25,7 @@ export interface Stage {
   readonly healed: Set<string>;
   /** By the name of an instance, the members that it had moved away from and that were offline when it was deleted. */
   readonly absentees: Map<string, readonly string[]>;
-  /** Tries a member after the other, until it succeeds or `patienceMs` are over. */
+  /** Tries a member after the other, until it succeeds or `timeoutMs` are over. */
   insist<T>(
     what: string,
     attempt: (api: ClusterApi, signal: AbortSignal, member: number) => Promise<T>,
@@ -36,7 +36,7 @@ export interface Stage {
 export const memberCount = 5;
 
 // Whatever is wished has to come true in this time, though faults go on. A move that has failed rests for five minutes.
-const patienceMs = 9 * 60_000;
+const timeoutMs = 9 * 60_000;
 const requestMs = 10_000;
 const pauseMs = 700;
 
@@ -62,7 +62,7 @@ export async function openStage(random: Random): Promise<Stage> {
     journal: new Journal(),
     canary: `canary${randomUUID().replaceAll('-', '')}`,
     insist: (what, attempt) =>
-      eventually(what, patienceMs, async () => {
+      eventually(what, timeoutMs, async () => {
         const { api, member } = random.pick(apis);
         try {
           return await attempt(api, AbortSignal.timeout(requestMs), member);

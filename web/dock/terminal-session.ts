@@ -5,7 +5,7 @@ import { channels, readExit } from '../../src/api/formats/channels.ts';
 import type { Query } from '../model/links.ts';
 import { openChannel, type Channel, type ChannelEnd } from './channel.ts';
 import type { Pane } from './panes.ts';
-import { tameTerminal, writeInPieces } from './tame-terminal.ts';
+import { filterTerminalSequences, writeInPieces } from './filter-terminal-sequences.ts';
 
 const streams = { stdin: 'true', stdout: 'true', tty: 'true' };
 const takenOverCode = 4_000;
@@ -32,7 +32,7 @@ export class TerminalSession {
   constructor(pane: Pane, terminal: Terminal) {
     this.#pane = pane;
     this.#terminal = terminal;
-    tameTerminal(terminal);
+    filterTerminalSequences(terminal);
     terminal.onData((text) => this.#channel?.send(channels.stdin, new TextEncoder().encode(text)));
     terminal.onResize(() => this.#sendSize());
   }

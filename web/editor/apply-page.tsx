@@ -22,7 +22,7 @@ import { Badge, Card, ObjectLink, PageHead } from '../widgets/parts.tsx';
 import { attempt } from '../widgets/toasts.tsx';
 import { ChangeTable } from './change-table.tsx';
 import { PlanEffects } from './plan-effects.tsx';
-import { CodeEditor } from './workbench.tsx';
+import { CodeEditor } from './object-editor.tsx';
 import { parseYaml, type Parsed } from './yaml.ts';
 
 interface Step extends Standing {

@@ -34,7 +34,7 @@ import { InstanceForm } from './instance-form.tsx';
 import { AllFields, ClusterForm } from './object-form.tsx';
 import { PlanEffects } from './plan-effects.tsx';
 import { keepUnsaved, readUnsaved } from './unsaved.ts';
-import { Workbench } from './workbench.tsx';
+import { ObjectEditor } from './object-editor.tsx';
 
 interface EditProps {
   readonly resource: AnyResource;
@@ -95,7 +95,7 @@ function Editor({ resource, object, schema }: EditProps & { readonly schema: Sch
   const [, Form = AllFields] = forms.find(([one]) => isSameResource(one, resource)) ?? [];
   const unsettled = clashes.length > 0 ? 'Resolve the conflicts first.' : undefined;
   return (
-    <Workbench
+    <ObjectEditor
       edited={edited}
       schema={schema}
       theirs={theirs}
@@ -126,7 +126,7 @@ function Editor({ resource, object, schema }: EditProps & { readonly schema: Sch
           <PlanEffects plan={plan} />
         </Card>
       )}
-    </Workbench>
+    </ObjectEditor>
   );
 }
 

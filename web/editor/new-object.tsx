@@ -21,7 +21,7 @@ import { InstanceForm } from './instance-form.tsx';
 import { createInstance, proposeInstance } from './new-instance.ts';
 import { AllFields, FieldAt, type FormProps } from './object-form.tsx';
 import { keepUnsaved, readUnsaved } from './unsaved.ts';
-import { Workbench } from './workbench.tsx';
+import { ObjectEditor } from './object-editor.tsx';
 
 export function NewObject({ resource }: { readonly resource: AnyResource }) {
   const { value: schema, error } = schemaOf(resource);
@@ -79,7 +79,7 @@ function Maker({ resource, schema, proposed }: MakerProps) {
   };
   const Form = isInstance ? InstanceForm : PlainForm;
   return (
-    <Workbench
+    <ObjectEditor
       edited={edited}
       schema={schema}
       onEdit={onEdit}

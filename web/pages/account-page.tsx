@@ -44,7 +44,10 @@ export function AccountPage() {
           />
         </Card>
         <Card title="Keyboard shortcuts" more={toggle}>
-          <SmallTable heads={['Key', 'Action']} rows={keys.map(([key, does]) => [<kbd>{key}</kbd>, does])} />
+          <SmallTable
+            heads={['Key', 'Action']}
+            rows={keys.map(([key, lazyAction]) => [<kbd>{key}</kbd>, lazyAction])}
+          />
         </Card>
         <OwnSessions />
       </div>

@@ -16,7 +16,7 @@ const notLiveSinceMs = computed(() =>
 );
 
 /** Shows whether the page's data is live, and which member serves it. */
-export function Pulse() {
+export function ConnectionStatus() {
   const { member = '', hasQuorum = true } = session.value ?? {};
   const told = useRef(member);
   useEffect(() => {

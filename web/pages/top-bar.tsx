@@ -15,7 +15,7 @@ import { Button } from '../widgets/button.tsx';
 import { showDialog } from '../widgets/dialog.tsx';
 import { Icon } from '../widgets/icon.tsx';
 import { openMenu, type MenuItem } from '../widgets/menu.tsx';
-import { Pulse } from './connection.tsx';
+import { ConnectionStatus } from './connection.tsx';
 import { Palette } from './palette.tsx';
 
 const schemes = { 'light dark': 'System theme', light: 'Light', dark: 'Dark' };
@@ -61,7 +61,7 @@ export function TopBar() {
           Ctrl K
         </kbd>
       </button>
-      <Pulse />
+      <ConnectionStatus />
       {problemCount.value > 0 && (
         <a class="button quiet problem-count" href={linkToPage('problems')}>
           <Icon of={TriangleAlert} /> {problemCount.value.toLocaleString('en')}{' '}

@@ -10,7 +10,7 @@ import { createClusterApi } from '../../../src/runtime/create-cluster-api.ts';
 import { testFileSystem } from '../../../test/support/ceph/ceph.ts';
 import { eventually } from '../../../test/support/eventually.ts';
 import { MusterSystem } from '../../systems/muster-system.ts';
-import { patienceMs, type Disks } from '../../systems/system.ts';
+import { timeoutMs, type Disks } from '../../systems/system.ts';
 import { image, type GuestOrder } from '../order.ts';
 import { memberLog, poolSize, runScript, settle, type LoneSystem } from './lone-system.ts';
 
@@ -26,7 +26,7 @@ const member = {
   address: '127.0.0.1:8443',
 };
 const musterd = '/mnt/build/bin/musterd';
-const inTime = (): AbortSignal => AbortSignal.timeout(patienceMs);
+const inTime = (): AbortSignal => AbortSignal.timeout(timeoutMs);
 
 export interface LoneMuster extends LoneSystem {
   /** Deletes the pools that were added, which musterd would look after while others are measured. */
@@ -41,7 +41,7 @@ export async function startLoneMuster({ imageFile, isProfiled }: GuestOrder): Pr
     timeout 250 sh -c 'until [ -d ${dataDirectory}/pools/local ]; do sleep 2; done' || { cat ${logFile} >&2; exit 1; }`);
   const endpoint = readKubeconfig(`${dataDirectory}/admin.kubeconfig`);
   const api = createClusterApi(endpoint);
-  await eventually('member that serves', patienceMs, () =>
+  await eventually('member that serves', timeoutMs, () =>
     until(api, storagePools, 'local', (found) => isTrue(found?.status, 'Ready')),
   );
   await settle();

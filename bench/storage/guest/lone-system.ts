@@ -2,7 +2,7 @@ import { cpus } from 'node:os';
 import { setTimeout as delay } from 'node:timers/promises';
 
 import { runCommand } from '../../../scripts/lab/run-command.ts';
-import { patienceMs, type Disks } from '../../systems/system.ts';
+import { timeoutMs, type Disks } from '../../systems/system.ts';
 
 /** The only member of a system, which has the image. It ends with the guest. */
 export interface LoneSystem {
@@ -18,7 +18,7 @@ const calmMs = 300;
 const maxSettlingMs = 10_000;
 
 export async function runScript(script: string): Promise<void> {
-  await runCommand('sh', ['-ec', script], { timeoutMs: patienceMs });
+  await runCommand('sh', ['-ec', script], { timeoutMs });
 }
 
 /** There is one CPU, so whatever a system does after its answer would be charged to the other. */

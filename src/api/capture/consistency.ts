@@ -22,7 +22,7 @@ export function isTorn(capture: Capture | undefined): boolean {
 }
 
 /** Returns why a capture that was just taken cannot be trusted. A member of an earlier release reports none. */
-export function findFlaw(capture: Capture | undefined): string | undefined {
+export function findInconsistency(capture: Capture | undefined): string | undefined {
   if (capture?.consistency === 'Unknown')
     return 'it may be torn: its member restarted, or the disk moved, while it was taken';
   return isTorn(capture) ? tornMessage : undefined;

@@ -1,7 +1,7 @@
 import { findCondition } from '../conditions.ts';
 import type { Snapshot } from '../generated/snapshot.ts';
 import { readyCondition } from '../report-condition.ts';
-import { type Capture, combineCaptures, findFlaw, isTorn, tornMessage } from './consistency.ts';
+import { type Capture, combineCaptures, findInconsistency, isTorn, tornMessage } from './consistency.ts';
 
 export type CaptureState =
   | { readonly kind: 'taking' }
@@ -25,7 +25,7 @@ export function evaluateCapture(parts: readonly (Snapshot | undefined)[]): Captu
 }
 
 function findLoss({ spec, status }: Snapshot): string | undefined {
-  if (status?.capture?.consistency === 'Unknown') return findFlaw(status.capture);
+  if (status?.capture?.consistency === 'Unknown') return findInconsistency(status.capture);
   const ready = findCondition(status, readyCondition);
   // The member itself retries a snapshot that is not in a group.
   const isFinal = status?.takenAt === undefined && (spec.group !== undefined || spec.withVolumes === true);

@@ -68,7 +68,7 @@ export function describeClaim(claim: Claim): string {
 }
 
 /** Returns the claim that keeps the member from replacing the disk for a request in the spec. */
-export function findDiskRival(instance: Claimable): Claim | undefined {
+export function findConflictingDiskClaim(instance: Claimable): Claim | undefined {
   // A move blocks this only until its handover. Replacing the disk afterwards may be what lets the instance start.
   return findOverwrite(instance) ?? findMove(instance, (move) => !isQueued(move) && !isHandedOver(move));
 }

@@ -13,18 +13,20 @@ export const fencingReason = 'Fencing';
 
 /**
  * The endpoint at which a member of the primary cluster asks its failover target, over the link, which instances it may
- * start. The response is an `Estate`: the namespaces whose instances may be started, and on which members.
+ * start. The response is an `FailoverScope`: the namespaces whose instances may be started, and on which members.
  */
 export const startsPath = '/muster/v1/link/starts';
 
 /** Namespaces, and all the members that may run their instances. */
-export type Estate = NonNullable<NonNullable<ClusterLink['status']>['estate']>;
+export type FailoverScope = NonNullable<NonNullable<ClusterLink['status']>['estate']>;
 
-export const noEstate: Estate = { namespaces: [], members: [] };
+export const emptyFailoverScope: FailoverScope = { namespaces: [], members: [] };
 export const maxLinkedMembers = 100;
 const maxNamespaces = 200;
 
-export function findHeir(namespace: Pick<KubernetesObject, 'metadata'> | undefined): string | undefined {
+export function findFailoverTarget(
+  namespace: Pick<KubernetesObject, 'metadata'> | undefined,
+): string | undefined {
   const isLeader = readReplicaState(namespace).mode === 'leader';
   return isLeader ? namespace?.metadata.annotations?.[heirAnnotation] : undefined;
 }
@@ -41,11 +43,11 @@ export function isStandbyOf(
  * Validates an estate from another cluster. An oversized list is rejected, not truncated, or an omitted member would not be
  * fenced.
  */
-export function readEstate(said: unknown): Estate {
+export function parseFailoverScope(said: unknown): FailoverScope {
   const { namespaces, members } = asObject(said);
   return isNameList(namespaces, maxNamespaces) && isNameList(members, maxLinkedMembers)
     ? { namespaces, members }
-    : noEstate;
+    : emptyFailoverScope;
 }
 
 function isNameList(value: unknown, max: number): value is string[] {

@@ -50,7 +50,7 @@ export function readReplicaState(namespace: Pick<KubernetesObject, 'metadata'> |
 }
 
 /** Whether the object has never been able to run since it was replicated, and so has no data that the original lacks. */
-export function isMereReplica({ metadata }: KubernetesObject, since: string | undefined): boolean {
+export function isUnmodifiedReplica({ metadata }: KubernetesObject, since: string | undefined): boolean {
   return since !== undefined && metadata.annotations?.[standbySinceAnnotation] === since;
 }
 
@@ -99,7 +99,7 @@ export function evaluatePromotion(other: OtherNamespace): string | undefined {
   const finals = new Set(
     ours.filter(({ metadata }) => metadata.annotations?.[finalAnnotation] === since).map(nameOf),
   );
-  const newer = theirs.find((one) => !isMereReplica(one, since) && !finals.has(nameOf(one)));
+  const newer = theirs.find((one) => !isUnmodifiedReplica(one, since) && !finals.has(nameOf(one)));
   if (newer === undefined) return undefined;
   return isStandbyHere
     ? `${nameOf(newer)} may have data that the local copy lacks; fetch it with "muster replicator run NAME --restore"`

@@ -16,7 +16,7 @@ export function describeMoveProgress(instance: Instance): string | undefined {
 }
 
 /** Returns why a requested move has not started, unless it only waits for its turn. */
-export function findMoveHindrance(instance: Instance): string | undefined {
+export function readMoveBlocker(instance: Instance): string | undefined {
   const { metadata, status } = instance;
   const claim = findClaim(instance);
   if (claim !== undefined && status?.state !== 'Unknown')

@@ -20,7 +20,7 @@ export function isHandedOver(move: Move | undefined): boolean {
 }
 
 /** Whether its member must neither run the instance nor change its disk, which another member or instance is taking over. */
-export function isHeldStill({ status }: Pick<Instance, 'status'>): boolean {
+export function isHeldForHandover({ status }: Pick<Instance, 'status'>): boolean {
   return findPhaseRule(status?.move?.phase)?.holdsStill === true || status?.renamedTo !== undefined;
 }
 

@@ -38,7 +38,7 @@ import { admitProtection } from './protection.ts';
 import { admitQuota } from './quota.ts';
 import { admitReferences } from './references.ts';
 import { admitRename } from './rename.ts';
-import { admitHeir, admitReplica, admitReplicaMode } from './replica.ts';
+import { admitFailoverTarget, admitReplica, admitReplicaMode } from './replica.ts';
 import { admitReports } from './reports.ts';
 import { admitRequestedBy } from './requested-by.ts';
 import { admitRestorePoint } from './restore-point.ts';
@@ -84,7 +84,7 @@ const rules: readonly AdmissionRule[] = [
   admitPlacementProgram,
   admitNamespaceLifecycle,
   admitReplicaMode,
-  admitHeir,
+  admitFailoverTarget,
   admitReplica,
   admitLinkUse,
   admitLinkSnapshot,

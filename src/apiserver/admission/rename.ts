@@ -2,7 +2,7 @@ import { findRenameLoss } from '../../api/instance/build-renamed.ts';
 import { isStopStateful } from '../../api/placement/evacuation.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import { controllersGroup } from '../../api/names.ts';
-import { isHeirOf } from '../../api/placement/is-heir-of.ts';
+import { isRenamedFrom } from '../../api/placement/is-renamed-from.ts';
 import { memoize } from '../../base/memoize.ts';
 import type { StoredEntry } from '../../consensus/store/store.ts';
 import { checkRight } from '../authz/authorizer.ts';
@@ -112,7 +112,7 @@ function checkFormer({ kind, place, stored }: AdmissionRequest, { store }: Write
     .range(`${instancePrefix}${place.namespace ?? ''}/`)
     .entries.filter((entry) => isRenamed(entry) && mentions(entry, `"renamedFrom":"${place.name}"`))
     .map(decode)
-    .find((other) => isHeirOf(other, former));
+    .find((other) => isRenamedFrom(other, former));
   if (heir === undefined) return;
   throw forbiddenWrite(
     kind,

@@ -1,5 +1,5 @@
 import { wantsRunning } from '../../api/defaults.ts';
-import { findHeir } from '../../api/link/failover.ts';
+import { findFailoverTarget } from '../../api/link/failover.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import { clusterLinks, instances, storageVolumes } from '../../api/generated/resources.ts';
 import { linkOfUser } from '../../api/link/link.ts';
@@ -43,9 +43,9 @@ export const admitReplicaMode: AdmissionRule = (request, { clock }) => {
  * Naming a failover target lets that cluster power off every member of this one, so a namespace-level permission is not
  * enough.
  */
-export const admitHeir: AdmissionRule = ({ kind, object, stored, user }, { authorizer }) => {
+export const admitFailoverTarget: AdmissionRule = ({ kind, object, stored, user }, { authorizer }) => {
   if (kind.prefix !== namespacePrefix) return undefined;
-  const [before, name] = [stored, object].map((one) => findHeir(one && asObject(one)));
+  const [before, name] = [stored, object].map((one) => findFailoverTarget(one && asObject(one)));
   if (name !== undefined && name !== before)
     checkRight(authorizer, user, { verb: 'patch', group: musterGroup, resource: clusterLinks.plural, name });
   return undefined;

@@ -38,7 +38,7 @@ export function parseAccount(
  * Returns the name under which the user's requests count against a limit. The ServiceAccounts of a namespace share one,
  * because a tenant can create any number of them.
  */
-export function findShareholder(user: string): string {
+export function findRateLimitKey(user: string): string {
   const account = parseAccount(user);
   return account === undefined ? user : `system:serviceaccounts:${account.namespace}`;
 }

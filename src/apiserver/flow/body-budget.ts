@@ -1,6 +1,6 @@
 import { apiError } from '../../api/api-error.ts';
 import { Counts } from '../../base/counts.ts';
-import { findShareholder } from '../authn/user.ts';
+import { findRateLimitKey } from '../authn/user.ts';
 import { tooManyRequests } from './flow-control.ts';
 
 /** The sender of a body: a member or its controllers, an unauthenticated client, or an authenticated user. */
@@ -82,7 +82,7 @@ export function createBodyBudget(): { open(address: string): BodyHold } {
         countAs(sender, user) {
           giveBack();
           state.sender = sender;
-          state.holder = user === undefined ? address : findShareholder(user);
+          state.holder = user === undefined ? address : findRateLimitKey(user);
         },
         [Symbol.dispose]: giveBack,
       };

@@ -1,7 +1,7 @@
 import { apiError } from '../../api/api-error.ts';
 import { controllersGroup, mastersGroup, membersGroup } from '../../api/names.ts';
 import { Counts } from '../../base/counts.ts';
-import { type User, anonymousUser, findShareholder } from '../authn/user.ts';
+import { type User, anonymousUser, findRateLimitKey } from '../authn/user.ts';
 import type { RequestInfo } from '../http/request-info.ts';
 
 /**
@@ -85,7 +85,7 @@ class Level {
 
   begin(user: string): () => void {
     const { requests, isShared } = this.#limits;
-    const holder = findShareholder(user);
+    const holder = findRateLimitKey(user);
     const isFree = isShared ? this.#requests.hasShareFor(holder, requests) : this.#requests.total < requests;
     if (!isFree) throw this.#reject();
     return this.#requests.add(holder);
@@ -93,7 +93,7 @@ class Level {
 
   openStream(user: string): () => void {
     const { isShared, streamsPerUser } = this.#limits;
-    const holder = findShareholder(user);
+    const holder = findRateLimitKey(user);
     const isOverShare = isShared && !this.#streamShares.hasShareFor(holder, maxSharedStreams);
     if (isOverShare || this.#streams.of(user) >= streamsPerUser) throw this.#reject();
     const leaves = [this.#streams.add(user), this.#streamShares.add(holder)];

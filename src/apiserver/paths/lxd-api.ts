@@ -14,7 +14,7 @@ import { statusOfError } from '../http/error-status.ts';
 import { type Exchange, breakOff, connectionOf } from '../http/exchange.ts';
 import type { RequestInfo } from '../http/request-info.ts';
 import { asUpgrade } from '../http/upgrade.ts';
-import type { FirstSight } from '../registry/fresh-state.ts';
+import type { InitialSync } from '../registry/fresh-state.ts';
 import { endWhenForbidden } from '../verbs/watch/end-when-forbidden.ts';
 import { originOf } from '../web/cross-site.ts';
 import { type IdentifyDeps, identifyWithoutCookie } from '../web/identify.ts';
@@ -42,7 +42,7 @@ export interface CredentialChecks {
 interface LxdDeps extends IdentifyDeps {
   readonly authorizer: Authorizer;
   readonly flow: FlowControl;
-  readonly firstSight: FirstSight;
+  readonly firstSight: InitialSync;
 }
 
 const firstSightMs = 30_000;

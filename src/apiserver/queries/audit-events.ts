@@ -10,7 +10,7 @@ import { viewStore } from '../admission/store-view.ts';
 import { parseEntry, passes, type AuditFilter } from '../audit/audit-entry.ts';
 import type { LineFileOptions } from '../audit/line-file.ts';
 import { readLines } from '../audit/read-lines.ts';
-import { findShareholder } from '../authn/user.ts';
+import { findRateLimitKey } from '../authn/user.ts';
 import { behindView, type Authorizer } from '../authz/authorizer.ts';
 import type { KindRegistry } from '../registry/kind-registry.ts';
 import { checkVerb, findResource, type Query, type Question } from './query.ts';
@@ -52,7 +52,7 @@ export function createAuditQuery(deps: AuditQueryDeps): Query {
     if (log === undefined) throw apiError('NotFound', `member ${memberName} has no audit log`);
     const cursor = parameters.get('cursor') ?? undefined;
     const read = async (): Promise<object> => {
-      using _worker = await queue.take(findShareholder(question.user.name), signal);
+      using _worker = await queue.take(findRateLimitKey(question.user.name), signal);
       return await readPage(log, memberName, filter, cursor);
     };
     return orAborted(read(), signal);

@@ -52,13 +52,13 @@ export async function requireNewest(
 }
 
 /** Resolves once this member has loaded the cluster's state since it started. Rejects if that takes too long. */
-export type FirstSight = (signal: AbortSignal) => Promise<void>;
+export type InitialSync = (signal: AbortSignal) => Promise<void>;
 
 /**
  * A member starts with an empty cache, and fills it from the leader. Until then it would report that kinds, objects and
  * logins do not exist, which scripts would read as deleted.
  */
-export function createFirstSight(store: Store): FirstSight {
+export function createInitialSync(store: Store): InitialSync {
   const seen = { isComplete: false };
   return async (signal) => {
     if (seen.isComplete) return;

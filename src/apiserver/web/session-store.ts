@@ -4,7 +4,7 @@ import type { Session } from '../../api/generated/session.ts';
 import { musterGroup, musterVersion } from '../../api/meta.ts';
 import type { StoredEntry, StoreReader } from '../../consensus/store/store.ts';
 import type { WritableStore } from '../../consensus/store/writable-store.ts';
-import { findShareholder } from '../authn/user.ts';
+import { findRateLimitKey } from '../authn/user.ts';
 import type { KindRegistry } from '../registry/kind-registry.ts';
 import { storagePrefix } from '../registry/storage-key.ts';
 import { decodeStoredJson } from '../schema/decode-json.ts';
@@ -76,5 +76,5 @@ function decode(entry: StoredEntry): StoredSession {
 }
 
 function ownerOf({ spec: { user } }: Session): string {
-  return findShareholder(user);
+  return findRateLimitKey(user);
 }

@@ -32,7 +32,7 @@ interface Capture {
 const maxSnapshots = 256;
 const memberCheckMs = 2_000;
 // How long a member may take to begin a snapshot, for example after a move.
-const patienceMs = 60_000;
+const timeoutMs = 60_000;
 const replaced = 'it was replaced by another object with the same name';
 
 /**
@@ -178,9 +178,9 @@ function evaluateTaking(
   // A snapshot that waits for its group gets twice as long, so that the one that blocks the group times out first.
   const limitsMs: Record<string, number> = {
     Taking: longestDiskWorkMs,
-    [waitingForGroupReason]: 2 * patienceMs,
+    [waitingForGroupReason]: 2 * timeoutMs,
   };
-  return waitedMs < (limitsMs[ready?.reason ?? ''] ?? patienceMs) ? undefined : { blocks: message };
+  return waitedMs < (limitsMs[ready?.reason ?? ''] ?? timeoutMs) ? undefined : { blocks: message };
 }
 
 function describeSource({ kind, name }: Wanted): SnapshotOf {

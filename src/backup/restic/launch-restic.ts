@@ -30,7 +30,7 @@ const stuckFlag = '--stuck-request-timeout';
  */
 export async function launchRestic(launch: Launch, stack: AsyncDisposableStack): Promise<ResticProcess> {
   const program = await findRestic();
-  const args = [...(await listPatienceFlags(program)), ...launch.args];
+  const args = [...(await listTimeoutFlags(program)), ...launch.args];
   // No HTTP timeouts: a large request may take long, and the caller has its own deadline.
   const server = createServer({ requestTimeout: 0, keepAliveTimeout: 0 });
   stack.defer(() => server.close().closeAllConnections());
@@ -41,7 +41,7 @@ export async function launchRestic(launch: Launch, stack: AsyncDisposableStack):
  * Newer releases of restic abort a request after five silent minutes, but a write is answered only when it is stored and read
  * back. The caller's deadline decides instead. Releases before 0.17.1 reject the flag.
  */
-async function listPatienceFlags(program: string): Promise<readonly string[]> {
+async function listTimeoutFlags(program: string): Promise<readonly string[]> {
   const options = { env: {}, timeout: helpMs, killSignal: 'SIGKILL' } as const;
   const { stdout } = await promisify(execFile)(program, ['--help'], options).catch((cause: unknown) => {
     throw new Error('cannot start restic', { cause });

@@ -20,7 +20,7 @@ import { planHostAccess, planNetworkAccess } from './plan-host-access.ts';
 import type { Disk, Planned } from './plan.ts';
 import { admitToBridges, adoptProxy, joinGroups, putShared } from './put-shared.ts';
 import { readInventory } from './read-inventory.ts';
-import { findUntaken, takeGroup, type TakeFlags } from './take-group.ts';
+import { findUnadopted, takeGroup, type TakeFlags } from './take-group.ts';
 import type { ClusterConnection } from '../shared/cluster-connection.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import type { HostGrant } from '../../api/instance/host-access.ts';
@@ -201,7 +201,7 @@ async function readStages(
 async function keepUntaken(adoption: Adoption, groups: readonly Group[]): Promise<readonly Group[]> {
   const untaken = [];
   for (const group of groups) {
-    if (listDisks(await findUntaken(adoption, group)).length === 0)
+    if (listDisks(await findUnadopted(adoption, group)).length === 0)
       console.error(`${describeGroup(group)}: already adopted`);
     else if (await wasDeleted(adoption, group))
       console.error(

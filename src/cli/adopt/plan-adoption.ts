@@ -29,13 +29,13 @@ import {
 } from './plan.ts';
 import { idKey, type OldProject } from './read-inventory.ts';
 
-interface Ground extends Planning {
+interface AdoptionInputs extends Planning {
   readonly pools: ReadonlyMap<string, Planned>;
   readonly networks: NetworkPlan;
 }
 
 /** The objects of a project that instances and profiles refer to. */
-interface Home extends Ground {
+interface Home extends AdoptionInputs {
   readonly project: OldProject;
   readonly namespace: Planned;
   readonly volumes: readonly PlannedVolume[];
@@ -94,7 +94,7 @@ export function withNeeds(planned: readonly Planned[], seen = new Set<Planned>()
   return seen;
 }
 
-function planProject(ground: Ground, project: OldProject) {
+function planProject(ground: AdoptionInputs, project: OldProject) {
   const left = Object.keys(project.config ?? {}).filter(
     (key) => !key.startsWith('features.') && key !== idKey,
   );
@@ -147,7 +147,7 @@ function planProject(ground: Ground, project: OldProject) {
 }
 
 function planVolume(
-  ground: Ground,
+  ground: AdoptionInputs,
   project: OldProject,
   original: OldProject['volumes'][number],
   namespace: Planned,

@@ -32,7 +32,7 @@ export interface TakeFlags extends PlaceFlags {
 
 /** Each step checks both sides to see whether it is already done, so the next run finishes a killed one. */
 export async function takeGroup(adoption: Adoption, group: Group, flags: TakeFlags): Promise<void> {
-  const rest = await findUntaken(adoption, group);
+  const rest = await findUnadopted(adoption, group);
   const late = rest.instances.find(
     ({ original, volumes }) =>
       readKept(original) === undefined && volumes.some((one) => !rest.volumes.includes(one)),
@@ -70,7 +70,7 @@ export async function takeGroup(adoption: Adoption, group: Group, flags: TakeFla
  * Returns the disks that are not adopted yet; adopted ones are never filled again. A killed run can leave a group partly
  * adopted.
  */
-export async function findUntaken(adoption: Adoption, group: Group): Promise<Group> {
+export async function findUnadopted(adoption: Adoption, group: Group): Promise<Group> {
   const keep = async <T extends Disk>(disks: readonly T[]): Promise<readonly T[]> => {
     const found = await Promise.all(disks.map((disk) => findAdopted(adoption, disk)));
     return disks.filter((_, index) => !isOurs(stageOf(found[index])));

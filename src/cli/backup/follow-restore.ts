@@ -14,7 +14,7 @@ import type { OpenedBackup } from '../../backup/open-backup.ts';
 import { systemClock } from '../../base/clock.ts';
 import { describeError } from '../../base/describe-error.ts';
 import { uploadDisk } from '../../restore/apply/stage-disk.ts';
-import { outlastElection } from '../../runtime/outlast-election.ts';
+import { retryDuringElection } from '../../runtime/retry-during-election.ts';
 import { watchUntil } from '../../runtime/watch-until.ts';
 import type { ClusterConnection } from '../shared/cluster-connection.ts';
 
@@ -86,7 +86,7 @@ async function uploadItem(
   item: BackupItem,
 ): Promise<void> {
   console.error(`${nameSubject(item)}: sending ${humanizeBytes(item.sizeBytes)}`);
-  await outlastElection(() =>
+  await retryDuringElection(() =>
     uploadDisk(
       { endpoint, signal },
       { metadata: name },

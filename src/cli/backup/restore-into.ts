@@ -1,6 +1,6 @@
 import { ignoreReasons } from '../../api/api-error.ts';
 import { secrets } from '../../api/builtin.ts';
-import { findFlaw } from '../../api/capture/consistency.ts';
+import { findInconsistency } from '../../api/capture/consistency.ts';
 import { findCondition } from '../../api/conditions.ts';
 import { wantsRunning } from '../../api/defaults.ts';
 import type { BackupRestoreOf } from '../../api/generated/backup-restore.ts';
@@ -17,7 +17,7 @@ import {
   packContents,
   readContents,
 } from '../../restore/sources/read-contents.ts';
-import { outlastElection } from '../../runtime/outlast-election.ts';
+import { retryDuringElection } from '../../runtime/retry-during-election.ts';
 import { requireFeatureLevel } from '../cluster/shared/require-feature-level.ts';
 import { instanceCommandMs, waitForInstance } from '../instance/shared/wait-for-instance.ts';
 import type { ClusterConnection } from '../shared/cluster-connection.ts';
@@ -83,7 +83,7 @@ export async function restoreInto(
   const { name, uid = '' } = restore.metadata;
   const ownerReferences = [{ apiVersion: backupRestores.apiVersion, kind: backupRestores.kind, name, uid }];
   const metadata = { ...nameContentsSecret(restore), ownerReferences };
-  await outlastElection(() =>
+  await retryDuringElection(() =>
     clusterApi.create(secrets, { apiVersion: 'v1', kind: 'Secret', metadata, data }, signal),
   ).catch(ignoreReasons('AlreadyExists'));
   const namespace = to.namespace ?? of.namespace;
@@ -125,7 +125,7 @@ async function openNewestWith(
       signal,
     );
     if (!hasSubject(backup.index, of)) continue;
-    const torn = backup.index.items.filter(({ capture }) => findFlaw(capture) !== undefined);
+    const torn = backup.index.items.filter(({ capture }) => findInconsistency(capture) !== undefined);
     if (hasSubject({ ...backup.index, items: torn, missing: [] }, of))
       throw new Error(
         `${describeOf(of)} is torn in the newest backup, ${id}, so choose a backup with --id; ${advice}`,
@@ -140,7 +140,7 @@ async function waitForStart(
   { clusterApi, namespace, signal }: ClusterConnection,
   name: string,
 ): Promise<void> {
-  const instance = await outlastElection(() => clusterApi.get(instances, { namespace, name }, signal));
+  const instance = await retryDuringElection(() => clusterApi.get(instances, { namespace, name }, signal));
   if (instance === undefined || !wantsRunning(instance.spec)) return;
   const limited = { clusterApi, signal: AbortSignal.any([signal, AbortSignal.timeout(instanceCommandMs)]) };
   await waitForInstance(limited, instance, {

@@ -1,4 +1,4 @@
-import { combineCaptures, describeCapture, findFlaw } from '../../api/capture/consistency.ts';
+import { combineCaptures, describeCapture, findInconsistency } from '../../api/capture/consistency.ts';
 import {
   countPointItems,
   sortNewestFirst,
@@ -149,7 +149,7 @@ function choosePoint(
     throw new Error(
       `${nameSource(of)} is missing from backup ${newest.metadata.name}, so choose another with --id; ${advice}`,
     );
-  if (id === undefined && findFlaw(findItem(newest, of, present)?.capture) !== undefined)
+  if (id === undefined && findInconsistency(findItem(newest, of, present)?.capture) !== undefined)
     throw new Error(
       `${nameSource(of)} is torn in backup ${newest.metadata.name}, so choose a backup with --id; ${advice}`,
     );

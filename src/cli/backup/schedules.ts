@@ -16,7 +16,7 @@ import { applyMergePatch } from '../../base/merge-patch.ts';
 import { readTextFile } from '../../documents/read-text.ts';
 import { parseSelector } from '../../lxd/acl-rule.ts';
 import { createClusterApi } from '../../runtime/create-cluster-api.ts';
-import { outlastElection } from '../../runtime/outlast-election.ts';
+import { retryDuringElection } from '../../runtime/retry-during-election.ts';
 import { watchUntil } from '../../runtime/watch-until.ts';
 import type { ClusterConnection } from '../shared/cluster-connection.ts';
 import { getMember } from '../cluster/shared/member-access.ts';
@@ -189,7 +189,10 @@ export function createOnlineCheck(
   work: 'backup' | 'drill',
 ): (member: string | undefined) => Promise<void> {
   return atMostEvery(systemClock, 3_000, async (member: string | undefined) => {
-    if (member !== undefined && isUnheard(await outlastElection(() => getMember(clusterApi, member, signal))))
+    if (
+      member !== undefined &&
+      isUnheard(await retryDuringElection(() => getMember(clusterApi, member, signal)))
+    )
       throw new Error(`member ${member} is offline; the ${work} runs when it is back`);
   });
 }

@@ -12,7 +12,7 @@ import { findDaemon } from '../init/daemon.ts';
 import { detectHost } from '../init/detect-host.ts';
 import { findListeningProblem } from '../init/find-listening-problem.ts';
 import { readHeldMember } from '../init/read-held-member.ts';
-import { openTerminalAsker } from '../init/terminal-asker.ts';
+import { openTerminalPrompter } from '../init/terminal-prompter.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import type { CloudPreseed } from './preseed.ts';
 import { readObjects } from './survey.ts';
@@ -118,7 +118,7 @@ async function askSelf(flags: HostFlags): Promise<Self> {
   const problem = findNameProblem(name);
   if (problem !== undefined) throw new UsageError(`${problem}; pass --name`);
   if (flags.address !== undefined) return { name, address };
-  using asker = openTerminalAsker();
+  using asker = openTerminalPrompter();
   const check = async (answer: string): Promise<string | undefined> => {
     try {
       return await findListeningProblem(withPort(answer, 'it'));
@@ -135,7 +135,7 @@ async function askSelf(flags: HostFlags): Promise<Self> {
 }
 
 async function askCount(byDefault: number): Promise<number> {
-  using asker = openTerminalAsker();
+  using asker = openTerminalPrompter();
   const check = (answer: string) => (/^\d\d?$/.test(answer) ? undefined : 'write a number from 0 to 99');
   return Number(
     await asker.text('How many more hosts should join now? (0 continues without them)', {

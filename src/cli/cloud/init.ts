@@ -17,7 +17,7 @@ import { discoverToken } from '../shared/discovery/discover-token.ts';
 import { carryOut } from '../init/carry-out.ts';
 import { findDaemon } from '../init/daemon.ts';
 import { readHeldMember } from '../init/read-held-member.ts';
-import { openTerminalAsker } from '../init/terminal-asker.ts';
+import { openTerminalPrompter } from '../init/terminal-prompter.ts';
 import type { WaitFlags } from '../program/flags.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import { printMembers } from './status.ts';
@@ -79,7 +79,7 @@ async function growCloud(flags: CloudFlags, isInit: boolean): Promise<void> {
 }
 
 async function ask(survey: Survey, isInit: boolean): Promise<CloudSetup> {
-  using asker = openTerminalAsker();
+  using asker = openTerminalPrompter();
   return await interview(asker, survey, isInit);
 }
 

@@ -3,7 +3,7 @@ import type { HostDisk } from '../../api/cluster/host-resources.ts';
 import { formatTable } from '../../base/format-table.ts';
 import { plainLine } from '../../base/plain-line.ts';
 import { canonicalSubnet, hostOfCidr } from '../../base/net/subnets.ts';
-import type { Asker } from '../init/asker.ts';
+import type { Prompter } from '../init/prompter.ts';
 import {
   findDiskProblem,
   findGatewayProblem,
@@ -26,7 +26,7 @@ import { lacksParent } from '../../api/network/parent-network.ts';
 import { cloudNames } from '../../api/names.ts';
 
 interface Talk {
-  readonly asker: Asker;
+  readonly asker: Prompter;
   readonly survey: Survey;
   /** The disks chosen so far, for any purpose. */
   readonly taken: DiskSetup[];
@@ -37,7 +37,7 @@ interface Talk {
 const none = 'none';
 
 /** Asks only about what is missing: storage or networks that the cloud lacks, or that a member has not set up yet. */
-export async function interview(asker: Asker, survey: Survey, offersParts: boolean): Promise<CloudSetup> {
+export async function interview(asker: Prompter, survey: Survey, offersParts: boolean): Promise<CloudSetup> {
   const talk: Talk = { asker, survey, taken: [], offersParts };
   const { hosts } = survey;
   const disks = hosts.flatMap((host) =>
@@ -230,7 +230,7 @@ async function askOvn({ asker, survey, offersParts }: Talk): Promise<OvnSetup | 
     : { parents, ...(await askUplink(asker, hosts)) };
 }
 
-async function askUplink(asker: Asker, hosts: readonly CloudHost[]): Promise<Partial<OvnSetup>> {
+async function askUplink(asker: Prompter, hosts: readonly CloudHost[]): Promise<Partial<OvnSetup>> {
   const ipv4Gateway = await asker.text('IPv4 gateway of the uplink, such as 192.0.2.1/24', {
     check: (answer) => findGatewayProblem(answer, 4),
   });

@@ -8,7 +8,7 @@ import { withCluster, type ClusterConnection } from '../shared/cluster-connectio
 import type { GlobalFlags } from '../program/flags.ts';
 import { requestRotation, explainLogin, isUntrusted, waitUntilSettled } from './rotate-authority.ts';
 
-const patienceMs = 60_000;
+const timeoutMs = 60_000;
 // A member renews the kubeconfig on its own host, and may lag briefly behind the contacted member.
 const untrustedMs = 10_000;
 const lookEveryMs = 300;
@@ -63,7 +63,7 @@ function waitForRotation(
   formerId: string | undefined,
   flags: GlobalFlags,
 ): Promise<RotationView> {
-  const endMs = performance.now() + patienceMs;
+  const endMs = performance.now() + timeoutMs;
   const told = new Set<string>();
   let strangeSinceMs: number | undefined;
   return pollUntil({}, lookEveryMs, async () => {
@@ -82,7 +82,7 @@ function waitForRotation(
     }
     if (performance.now() > endMs) {
       throw new Error(
-        `member ${name} was not removed after ${patienceMs / 1_000} s; "kubectl describe member ${name}" shows why`,
+        `member ${name} was not removed after ${timeoutMs / 1_000} s; "kubectl describe member ${name}" shows why`,
       );
     }
     return undefined;

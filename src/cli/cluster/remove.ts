@@ -26,7 +26,7 @@ interface RemoveFlags extends GlobalFlags {
   readonly yes?: boolean;
 }
 
-const patienceMs = 60_000;
+const timeoutMs = 60_000;
 const lookEveryMs = 300;
 
 /** Refuses if data would be lost, and lists it. With `--force`, lists it and asks for confirmation. */
@@ -119,7 +119,7 @@ function describe(what: string, names: readonly string[], advice = ''): string[]
 
 /** Reconnects for each poll, because the member that was contacted first may be the one that is leaving. */
 async function waitUntilGone({ kubeconfig }: GlobalFlags, name: string): Promise<void> {
-  const endMs = performance.now() + patienceMs;
+  const endMs = performance.now() + timeoutMs;
   const told = new Set<string>();
   await pollUntil({}, lookEveryMs, async () => {
     const member = await withCluster(kubeconfig, ({ clusterApi, signal }) =>
@@ -135,7 +135,7 @@ async function waitUntilGone({ kubeconfig }: GlobalFlags, name: string): Promise
     if (message !== undefined) told.add(message);
     if (performance.now() > endMs) {
       throw new Error(
-        `member ${name} was not removed after ${patienceMs / 1_000} s; "kubectl describe member ${name}" shows why`,
+        `member ${name} was not removed after ${timeoutMs / 1_000} s; "kubectl describe member ${name}" shows why`,
       );
     }
     return undefined;

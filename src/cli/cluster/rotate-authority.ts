@@ -34,7 +34,7 @@ export interface RotateFlags extends GlobalFlags {
   readonly yes?: boolean;
 }
 
-const patienceMs = 300_000;
+const timeoutMs = 300_000;
 const lookMs = 15_000;
 const lookEveryMs = 500;
 const requestMs = 10_000;
@@ -143,7 +143,7 @@ export async function waitUntilSettled(
   flags: GlobalFlags,
   isUrgent: boolean,
 ): Promise<void> {
-  const endMs = performance.now() + patienceMs;
+  const endMs = performance.now() + timeoutMs;
   const told = { message: '', problem: `step ${begun.step}` };
   await pollUntil({}, lookEveryMs, async () => {
     try {
@@ -163,7 +163,7 @@ export async function waitUntilSettled(
     }
     if (performance.now() > endMs) {
       throw new Error(
-        `not all online members have finished after ${patienceMs / 1_000} s: ${told.problem}; the ` +
+        `not all online members have finished after ${timeoutMs / 1_000} s: ${told.problem}; the ` +
           'rotation continues, and "muster cluster show" shows its progress',
       );
     }

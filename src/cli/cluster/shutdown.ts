@@ -3,7 +3,7 @@ import { findShutdown } from '../../api/cluster/shutdown.ts';
 import { clusters } from '../../api/generated/resources.ts';
 import { clusterName } from '../../api/names.ts';
 import { UsageError } from '../../base/usage-error.ts';
-import { outlastElection } from '../../runtime/outlast-election.ts';
+import { retryDuringElection } from '../../runtime/retry-during-election.ts';
 import { watchUntil } from '../../runtime/watch-until.ts';
 import { confirm } from '../shared/ask.ts';
 import type { ClusterConnection } from '../shared/cluster-connection.ts';
@@ -22,7 +22,7 @@ const place = { name: clusterName };
 export async function shutDownCluster(connection: ClusterConnection, flags: ShutdownFlags): Promise<void> {
   const { clusterApi, signal } = connection;
   const ask = (shutdown: object | null): Promise<unknown> =>
-    outlastElection(() => clusterApi.mergePatch(clusters, place, { spec: { shutdown } }, {}, signal));
+    retryDuringElection(() => clusterApi.mergePatch(clusters, place, { spec: { shutdown } }, {}, signal));
   // Not retried, so that a cluster without quorum does not keep a UPS daemon waiting.
   const cluster = await clusterApi.get(clusters, place, signal);
   const current = findShutdown(cluster);

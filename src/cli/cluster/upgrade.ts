@@ -30,7 +30,7 @@ interface UpgradeFlags extends GlobalFlags, WaitFlags {
 const lookEveryMs = 1_000;
 const answerMs = 10_000;
 // How long the cluster may stay unreachable. The only member that the kubeconfig knows may be the one that reboots.
-const patienceMs = 35 * 60_000;
+const timeoutMs = 35 * 60_000;
 
 const warnings = new Map([
   [
@@ -128,7 +128,7 @@ async function follow(request: string, { kubeconfig }: GlobalFlags): Promise<voi
   let [shown, heardMs, isTakenUp] = ['', performance.now(), false];
   await pollUntil({}, lookEveryMs, async () => {
     const seen = await withCluster(kubeconfig, readUpgrade, answerMs).catch((error: unknown) => {
-      if (performance.now() - heardMs < patienceMs) return 'silent' as const;
+      if (performance.now() - heardMs < timeoutMs) return 'silent' as const;
       throw new Error(`the cluster does not answer: ${describeError(error)}`);
     });
     if (seen === 'silent') return undefined;

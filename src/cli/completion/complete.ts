@@ -19,7 +19,7 @@ import { findCandidates } from './candidates.ts';
 import type { GlobalFlags } from '../program/flags.ts';
 
 // The timeout is short, because the shell waits for this command on every press of the tab key.
-const patienceMs = 2_000;
+const timeoutMs = 2_000;
 
 /** Prints one candidate per line, with a tab and its description. Prints no object names if the cluster is unreachable. */
 export async function printCandidates(
@@ -44,7 +44,7 @@ async function findNames(argument: string | undefined, flags: GlobalFlags): Prom
       const { items } = await clusterApi.list(resource, { resourceVersion: '0', ...scope }, signal);
       return items.map(({ metadata }) => metadata.name);
     },
-    patienceMs,
+    timeoutMs,
   );
 }
 

@@ -15,7 +15,7 @@ import { formatWhole } from '../shared/output.ts';
 import type { GlobalFlags } from '../program/flags.ts';
 import { deferSignals, endingSignals } from '../shared/run-operation.ts';
 
-const patienceMs = 20_000;
+const timeoutMs = 20_000;
 
 interface DoctorFlags extends GlobalFlags {
   readonly dataDir: string;
@@ -56,7 +56,7 @@ async function examineCluster({
   Pick<ClusterReading, 'instances' | 'members'> & { readonly findings: readonly Finding[] }
 > {
   try {
-    const reading = await withCluster(kubeconfig, readCluster, patienceMs);
+    const reading = await withCluster(kubeconfig, readCluster, timeoutMs);
     return { findings: evaluateCluster(reading), instances: reading.instances, members: reading.members };
   } catch (error) {
     return { findings: [evaluateFailure(error)], instances: [], members: [] };

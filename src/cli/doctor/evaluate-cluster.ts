@@ -18,7 +18,7 @@ import {
   readReportedProblem,
 } from '../../api/instance/start-blocker.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
-import { listNetworkTroubles } from '../../api/network/network-troubles.ts';
+import { listNetworkProblems } from '../../api/network/network-problems.ts';
 import { keyOf, keyBeside } from '../../api/resource.ts';
 import { isProblem, standingOf } from '../../api/standing.ts';
 import { systemClock } from '../../base/clock.ts';
@@ -309,7 +309,7 @@ function evaluateZfs(pools: readonly StoragePool[], members: readonly Member[]):
 export function evaluateNetworks(networks: readonly Network[]): readonly Finding[] {
   return networks.flatMap((network) => {
     const { name } = network.metadata;
-    const troubles = listNetworkTroubles(network);
+    const troubles = listNetworkProblems(network);
     return [...Map.groupBy(troubles, ({ what, help }) => what + help).values()].flatMap((same) =>
       same
         .slice(0, 1)

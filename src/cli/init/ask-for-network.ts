@@ -1,6 +1,6 @@
 import { ipv4SubnetForm, readIPv4Subnet } from '../../lxd/read-ipv4-subnet.ts';
 import type { HostDefaults } from './addresses.ts';
-import type { Asker } from './asker.ts';
+import type { Prompter } from './prompter.ts';
 import { findUnderlayProblem } from './fan-keys.ts';
 import type { PreseedNetwork } from './preseed.ts';
 import type { HostSurvey } from './survey-host.ts';
@@ -13,7 +13,7 @@ export interface NetworkAnswers {
 
 /** Asks LXD's questions about the instances' network. */
 export async function askForNetwork(
-  asker: Asker,
+  asker: Prompter,
   survey: HostSurvey,
   host: HostDefaults,
 ): Promise<NetworkAnswers> {

@@ -1,6 +1,6 @@
 import { gibibyte } from '../../base/sizes.ts';
 import { UsageError } from '../../base/usage-error.ts';
-import type { Asker } from './asker.ts';
+import type { Prompter } from './prompter.ts';
 import type { PreseedPool } from './preseed.ts';
 import type { HostSurvey } from './survey-host.ts';
 
@@ -9,7 +9,7 @@ type Values = PreseedPool['config'];
 const remoteDrivers = ['ceph', 'cephfs'];
 
 /** LXD's questions for the pools "local" and "remote". */
-export async function askForPools(asker: Asker, survey: HostSurvey): Promise<readonly PreseedPool[]> {
+export async function askForPools(asker: Prompter, survey: HostSurvey): Promise<readonly PreseedPool[]> {
   const pools: PreseedPool[] = [];
   if (await asker.yesNo('Do you want to configure a new local storage pool?', true))
     pools.push(await askForLocal(asker, survey));
@@ -19,7 +19,7 @@ export async function askForPools(asker: Asker, survey: HostSurvey): Promise<rea
   return pools;
 }
 
-async function askForLocal(asker: Asker, survey: HostSurvey): Promise<PreseedPool> {
+async function askForLocal(asker: Prompter, survey: HostSurvey): Promise<PreseedPool> {
   const offered = survey.drivers.filter((driver) => !remoteDrivers.includes(driver));
   const liked = [...(survey.btrfsDirectory === undefined ? [] : ['btrfs']), 'zfs', 'btrfs'];
   const driver = await askForDriver(asker, offered, liked.find((one) => offered.includes(one)) ?? 'dir');
@@ -29,7 +29,7 @@ async function askForLocal(asker: Asker, survey: HostSurvey): Promise<PreseedPoo
   return { name: 'local', driver, config: { ...ground, ...thickness } };
 }
 
-function askForDriver(asker: Asker, offered: readonly string[], byDefault: string): Promise<string> {
+function askForDriver(asker: Prompter, offered: readonly string[], byDefault: string): Promise<string> {
   return asker.text(`Name of the storage backend to use (${offered.join(', ')})`, {
     byDefault,
     check: (name) =>
@@ -39,7 +39,7 @@ function askForDriver(asker: Asker, offered: readonly string[], byDefault: strin
   });
 }
 
-async function askForDirectory(asker: Asker): Promise<Values> {
+async function askForDirectory(asker: Prompter): Promise<Values> {
   const source = await asker.text('Directory for the pool ("own" keeps it with the rest of the data)', {
     byDefault: 'own',
     check: (path) => (path === 'own' ? undefined : checkAbsolute(path)),
@@ -49,7 +49,7 @@ async function askForDirectory(asker: Asker): Promise<Values> {
 
 /** If the host's own file system is btrfs or ZFS, offers it as the pool's source. */
 async function offerRootPool(
-  asker: Asker,
+  asker: Prompter,
   { btrfsDirectory, hasRootZpool }: HostSurvey,
   driver: string,
 ): Promise<Values | undefined> {
@@ -60,7 +60,7 @@ async function offerRootPool(
   return isTaken ? { source } : undefined;
 }
 
-async function askForGround(asker: Asker, survey: HostSurvey, driver: string): Promise<Values> {
+async function askForGround(asker: Prompter, survey: HostSurvey, driver: string): Promise<Values> {
   const title = driver.toUpperCase();
   if (!(await asker.yesNo(`Create a new ${title} pool?`, true))) {
     const check = driver === 'btrfs' ? checkAbsolute : matching(/^[A-Za-z0-9][\w./-]*$/, 'tank');
@@ -84,7 +84,7 @@ async function askForGround(asker: Asker, survey: HostSurvey, driver: string): P
   return { size: `${Number.parseInt(size)}GiB` };
 }
 
-async function askForThickness(asker: Asker): Promise<Values> {
+async function askForThickness(asker: Prompter): Promise<Values> {
   asker.report(
     'The tools for thin provisioning are not installed. Without them each volume and each snapshot',
   );
@@ -94,7 +94,7 @@ async function askForThickness(asker: Asker): Promise<Values> {
   throw new UsageError('install thin-provisioning-tools, and start again; nothing was changed');
 }
 
-async function askForRemote(asker: Asker, survey: HostSurvey): Promise<readonly PreseedPool[]> {
+async function askForRemote(asker: Prompter, survey: HostSurvey): Promise<readonly PreseedPool[]> {
   const offered = survey.drivers.filter((driver) => remoteDrivers.includes(driver));
   const [first] = offered;
   if (first === undefined) {
@@ -114,7 +114,7 @@ async function askForRemote(asker: Asker, survey: HostSurvey): Promise<readonly 
   return [{ name: 'remote', driver, config: { [`${driver}.cluster_name`]: cluster, ...own } }];
 }
 
-async function askForOsdPool(asker: Asker, isNew: boolean): Promise<Values> {
+async function askForOsdPool(asker: Prompter, isNew: boolean): Promise<Values> {
   const name = await asker.text(`Name of the ${isNew ? '' : 'existing '}OSD storage pool`, {
     byDefault: 'muster',
     check: matching(/^[A-Za-z0-9][\w.-]{0,63}$/, 'muster'),
@@ -127,7 +127,7 @@ async function askForOsdPool(asker: Asker, isNew: boolean): Promise<Values> {
   return { 'ceph.osd.pool_name': name, 'ceph.osd.pg_num': groups };
 }
 
-async function askForCephfsPath(asker: Asker): Promise<Values> {
+async function askForCephfsPath(asker: Prompter): Promise<Values> {
   const check = matching(/^[A-Za-z0-9][\w.-]*(\/\w[\w.-]*)*$/, 'cephfs/muster');
   return { 'cephfs.path': await asker.text('Name of the CEPHFS volume, and a path in it', { check }) };
 }

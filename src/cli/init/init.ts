@@ -9,7 +9,7 @@ import { fetchFingerprint } from '../../membership/client/inspect-member.ts';
 import { interfaceAddressOf } from '../shared/discovery/interface-address.ts';
 import { carryOut, nameOf } from './carry-out.ts';
 import { findDaemon, validateOffline } from './daemon.ts';
-import type { Asker } from './asker.ts';
+import type { Prompter } from './prompter.ts';
 import { detectHost, detectResources } from './detect-host.ts';
 import { findListeningProblem } from './find-listening-problem.ts';
 import { formatPreseed } from './format-preseed.ts';
@@ -20,7 +20,7 @@ import { planInit, type BootstrapPlan } from './plan.ts';
 import type { Preseed } from './preseed.ts';
 import { readHeldMember } from './read-held-member.ts';
 import { surveyHost } from './survey-host.ts';
-import { openTerminalAsker } from './terminal-asker.ts';
+import { openTerminalPrompter } from './terminal-prompter.ts';
 import { readStandardInput, readTextFile, standardInput } from '../../documents/read-text.ts';
 import { printNote } from '../shared/forms/read-input.ts';
 import { readGivenFile } from '../shared/read-given-file.ts';
@@ -86,7 +86,7 @@ async function readPreseed({ dataDir, preseed }: InitFlags): Promise<Preseed> {
   if (!process.stdin.isTTY) {
     throw new UsageError('stdin is not a terminal: pass --preseed FILE, or "--preseed -" for standard input');
   }
-  using asker = openTerminalAsker();
+  using asker = openTerminalPrompter();
   const answers = await interview({
     survey: await surveyHost(dataDir),
     asker,
@@ -113,7 +113,7 @@ function readMemberKey(dataDir: string): string | undefined {
 
 const discovery = { lookupTimeout: 60, sessionTimeout: 3_600 };
 
-function describeWays(asker: Asker): JoinWays {
+function describeWays(asker: Prompter): JoinWays {
   return {
     fetchFingerprint: (addressOfMember) => fetchFingerprint(addressOfMember, systemClock),
     fetchToken: (request) => fetchToken(request, systemClock),

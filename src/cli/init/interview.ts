@@ -5,7 +5,7 @@ import { UsageError } from '../../base/usage-error.ts';
 import { checkAddress, withPort, type HostDefaults } from './addresses.ts';
 import { askForNetwork } from './ask-for-network.ts';
 import { askForPools } from './ask-for-pools.ts';
-import type { Asker } from './asker.ts';
+import type { Prompter } from './prompter.ts';
 import { askForJoinToken, type JoinWays } from './join-ways.ts';
 import { emptyPreseed, type Preseed, type PreseedMemberConfig, type PreseedProfile } from './preseed.ts';
 import type { HostSurvey } from './survey-host.ts';
@@ -16,7 +16,7 @@ export interface JoinQuestion extends PreseedMemberConfig {
 }
 
 export interface InterviewDeps {
-  readonly asker: Asker;
+  readonly asker: Prompter;
   readonly host: HostDefaults;
   readonly survey: HostSurvey;
   /** Returns why a member on this host could not listen at `host:port`. */
@@ -79,7 +79,7 @@ function changeProfile(devices: PreseedProfile['devices']): readonly PreseedProf
   return [{ name: 'default', description: 'A root disk and a NIC', config: {}, devices }];
 }
 
-async function askForPassword(asker: Asker): Promise<Values> {
+async function askForPassword(asker: Prompter): Promise<Values> {
   if (!(await asker.yesNo('Setup password authentication on the cluster?', false))) return {};
   const password = await askForSecret(
     asker,
@@ -91,7 +91,7 @@ async function askForPassword(asker: Asker): Promise<Values> {
   return { 'core.trust_password': password };
 }
 
-async function askForMaas(asker: Asker, serverName: string): Promise<Values> {
+async function askForMaas(asker: Prompter, serverName: string): Promise<Values> {
   if (!(await asker.yesNo('Would you like to connect to a MAAS server?', false))) return {};
   return {
     'maas.machine': await asker.text("What's the name of this host in MAAS?", { byDefault: serverName }),
@@ -102,7 +102,7 @@ async function askForMaas(asker: Asker, serverName: string): Promise<Values> {
 
 /** The attempts are limited, because a closed input is read as an empty secret. */
 async function askForSecret(
-  asker: Asker,
+  asker: Prompter,
   question: string,
   check: (text: string) => string | undefined | Promise<string | undefined>,
 ): Promise<string> {

@@ -4,7 +4,7 @@ import type { FetchTokenOptions } from '../../membership/client/fetch-token.ts';
 import { findNameProblem } from '../../api/cluster/member-name.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import { checkAddress, withPort, type HostDefaults } from './addresses.ts';
-import type { Asker } from './asker.ts';
+import type { Prompter } from './prompter.ts';
 
 /** Operations that contact another host without changing either. */
 export interface JoinWays {
@@ -17,7 +17,7 @@ export interface JoinWays {
 }
 
 export interface AskForTokenDeps {
-  readonly asker: Asker;
+  readonly asker: Prompter;
   readonly host: HostDefaults;
   readonly ways: JoinWays;
 }
@@ -70,7 +70,7 @@ function askForName({ asker, host }: AskForTokenDeps): Promise<string> {
 }
 
 /** Reports a failure and retries. The attempts are limited, because the other host counts wrong passwords too. */
-async function tryAgain<T>(asker: Asker, attempt: () => Promise<T>): Promise<T> {
+async function tryAgain<T>(asker: Prompter, attempt: () => Promise<T>): Promise<T> {
   for (let left = maxAttempts - 1; left > 0; left -= 1) {
     try {
       return await attempt();

@@ -1,7 +1,7 @@
 import type { Instance } from '../../api/generated/instance.ts';
 import { instances, members } from '../../api/generated/resources.ts';
 import { buildCancelPatch, isHandedOver } from '../../api/placement/move.ts';
-import { findMoveHindrance, isAtTarget, describeMoveProgress } from '../../api/placement/move-target.ts';
+import { readMoveBlocker, isAtTarget, describeMoveProgress } from '../../api/placement/move-target.ts';
 import type { ClusterConnection } from '../shared/cluster-connection.ts';
 import { choosePlace, type PlaceFlags } from './shared/choose-place.ts';
 import { getInstance } from './shared/instance-access.ts';
@@ -146,10 +146,10 @@ async function waitForHandOver(
     const { member = '' } = instance.status ?? {};
     if (readDesiredTarget(instance) !== target) throw new Error(`the move of ${name} was cancelled`);
     if (isAtTarget(instance, target)) return member;
-    const hindrance = findMoveHindrance(instance);
-    if (hindrance !== undefined)
+    const blocker = readMoveBlocker(instance);
+    if (blocker !== undefined)
       throw new Error(
-        `${name}: ${hindrance}; it moves once that is fixed, or cancel with "muster move ${name} --cancel"`,
+        `${name}: ${blocker}; it moves once that is fixed, or cancel with "muster move ${name} --cancel"`,
       );
     const progress = describeMoveProgress(instance);
     if (progress !== undefined) line.show(`${name}: ${progress}`);

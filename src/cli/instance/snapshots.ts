@@ -19,7 +19,7 @@ import { runOperation } from '../shared/run-operation.ts';
 import { reportVolumes, requireWithVolumes } from './shared/attached-volumes.ts';
 import { getInstance } from './shared/instance-access.ts';
 import { explainSnapshot, getSnapshot, listSnapshots } from './shared/snapshot-access.ts';
-import { takeSnapshotOf, warnOfFlaw } from './shared/take-snapshot.ts';
+import { takeSnapshotOf, warnOfInconsistency } from './shared/take-snapshot.ts';
 import { waitForInstance } from './shared/wait-for-instance.ts';
 
 interface SnapshotFlags {
@@ -83,7 +83,7 @@ export async function restoreSnapshot(
   const instance = await getInstance(connection, name);
   const found = await getSnapshot(connection, instance, snapshot);
   if (!isTrue(found.status, 'Ready')) throw new Error(`${name}/${snapshot}: ${explainSnapshot(found)}`);
-  warnOfFlaw(found);
+  warnOfInconsistency(found);
   const withVolumes = hasVolumes(found) ? withoutVolumes !== true : undefined;
   await reportVolumes(
     connection,
@@ -136,7 +136,7 @@ export async function chooseSnapshot(
 ): Promise<string | undefined> {
   if (snapshot !== undefined) {
     const found = await getSnapshot(connection, instance, snapshot);
-    warnOfFlaw(found);
+    warnOfInconsistency(found);
     return found.metadata.name;
   }
   requireDisk(instance);

@@ -9,7 +9,7 @@ import { printValue } from '../shared/escape-console.ts';
 import { createObject } from '../shared/create-object.ts';
 import { openConfigured } from '../instance/shared/configured.ts';
 import { expandSpec } from '../../api/instance/expand-spec.ts';
-import { findHindrance } from '../instance/shared/find-hindrance.ts';
+import { findChangeBlocker } from '../instance/shared/find-change-blocker.ts';
 import { getInstance } from '../instance/shared/instance-access.ts';
 import { requireExisting } from '../instance/shared/require-existing.ts';
 import { createListCommand } from '../shared/list-command.ts';
@@ -184,11 +184,11 @@ export async function attachNetwork(
     throw new UsageError(`${name} already has a device ${chosen}; omit the name to get a free one`);
   const spec = { devices: { [chosen]: { type: 'nic', nic: { network } } } };
   const changed = await clusterApi.mergePatch(instances, { namespace, name }, { spec }, {}, signal);
-  const hindrance = await findHindrance(connection, changed);
+  const blocker = await findChangeBlocker(connection, changed);
   console.error(
-    hindrance === undefined
+    blocker === undefined
       ? `${name} has the NIC ${chosen} on ${network}; configure it inside the instance`
-      : `the NIC ${chosen} on ${network} was added to ${name}, but: ${hindrance}`,
+      : `the NIC ${chosen} on ${network} was added to ${name}, but: ${blocker}`,
   );
 }
 

@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import { does, doesInCluster, listOption, longestMs, noSizeOption } from './flags.ts';
+import { lazyAction, lazyClusterAction, listOption, longestMs, noSizeOption } from './flags.ts';
 
 const load = () => import('../adopt/adopt.ts');
 const loadAccess = () => import('../adopt/access.ts');
@@ -23,7 +23,7 @@ export function addAdoptCommands(program: Command): void {
       .option('--server-cert <file>', 'certificate of a remote source server')
       .addOption(listOption('--map <kind/old=new>', 'rename an object, such as pool/default=local'));
   add('plan', 'print the resulting objects as YAML, and what would not be adopted', true).action(
-    does(async () => (await load()).showPlan),
+    lazyAction(async () => (await load()).showPlan),
   );
   add('take [instances...]', 'adopt instances (NAME or PROJECT/NAME) with their snapshots and volumes')
     .option('--all', 'all instances on this host, and unused images, profiles and volumes')
@@ -37,25 +37,25 @@ export function addAdoptCommands(program: Command): void {
     .option('--force', 'kill the originals instead of shutting them down')
     .option('--target <member>', 'target member, for a remote source server')
     .addOption(noSizeOption())
-    .action(doesInCluster(async () => (await load()).take, longestMs));
+    .action(lazyClusterAction(async () => (await load()).take, longestMs));
   add('undo [instances...]', 'stop the adopted instances, and start the originals again')
     .option('--all', 'all instances on this host')
-    .action(doesInCluster(async () => (await load()).undo, longestMs));
+    .action(lazyClusterAction(async () => (await load()).undo, longestMs));
   add('confirm [instances...]', 'make the adoption permanent; it cannot be undone afterwards')
     .option('--all', 'all adopted instances on this host')
-    .action(doesInCluster(async () => (await load()).confirm, longestMs));
+    .action(lazyClusterAction(async () => (await load()).confirm, longestMs));
   add('network <bridge>', "take over a bridge's subnet once no original runs on it; its instances restart")
     .option('--undo', 'return the subnet to the original bridge')
     .option('--accept-losses', lossesText)
     .option('--grant-host-access', 'grant the bridge its raw.dnsmasq')
-    .action(doesInCluster(async () => (await load()).takeNetwork, longestMs));
+    .action(lazyClusterAction(async () => (await load()).takeNetwork, longestMs));
   add('clients', "trust the source's client certificates, and serve LXD's API over HTTPS").action(
-    doesInCluster(async () => (await loadAccess()).takeClients, longestMs),
+    lazyClusterAction(async () => (await loadAccess()).takeClients, longestMs),
   );
   adopt
     .command('socket <directory>')
     .description("link the socket of a stopped LXD or Incus, such as in /var/lib/lxd, to this member's")
     .option('--to <socket>', "this member's socket for LXD's API", '/var/lib/muster/lxd/unix.socket')
     .option('--undo', 'remove the link, so that the original can start again')
-    .action(does(async () => (await loadAccess()).takeSocket));
+    .action(lazyAction(async () => (await loadAccess()).takeSocket));
 }

@@ -1,5 +1,5 @@
 import { type Command, Option } from 'commander';
-import { addList, addNamespaced, does, doesInCluster, listOption } from './flags.ts';
+import { addList, addNamespaced, lazyAction, lazyClusterAction, listOption } from './flags.ts';
 
 /** `muster auth …`: logins for users and programs, and their permissions, as shorthand for RBAC objects. */
 export function addAuthCommands(program: Command): void {
@@ -12,8 +12,8 @@ export function addAuthCommands(program: Command): void {
     .option('--expires <duration>', 'lifetime of the certificate, such as 8H, 90d or 1y', '1y')
     .option('--description <text>', 'a description')
     .option('--renew', 'issue another certificate for an existing login; the others stay valid')
-    .action(does(async () => (await load()).addIdentity));
-  addList(auth, 'list the logins').action(doesInCluster(async () => (await load()).listIdentities));
+    .action(lazyAction(async () => (await load()).addIdentity));
+  addList(auth, 'list the logins').action(lazyClusterAction(async () => (await load()).listIdentities));
   addGrantCommands(auth);
   addGroupCommands(auth);
   addQuestions(auth);
@@ -39,11 +39,11 @@ function addGrantCommands(auth: Command): void {
       .addHelpText('after', roles);
   placed(auth.command('grant <who> <role>'))
     .description('grant a role in the cluster, a namespace or an instance')
-    .action(doesInCluster(async () => (await load()).grantRole));
+    .action(lazyClusterAction(async () => (await load()).grantRole));
   placed(auth.command('revoke <who> [role]'))
     .alias('rm')
     .description('revoke a role; without a role, immediately revoke all certificates of a login')
-    .action(doesInCluster(async () => (await load()).revoke));
+    .action(lazyClusterAction(async () => (await load()).revoke));
 }
 
 function addGroupCommands(auth: Command): void {
@@ -55,7 +55,7 @@ function addGroupCommands(auth: Command): void {
     .command('list')
     .alias('ls')
     .description('list the groups with their users and roles')
-    .action(doesInCluster(async () => (await load()).listGroups));
+    .action(lazyClusterAction(async () => (await load()).listGroups));
   for (const [usage, description, act] of [
     ['add <user-group> <login>', 'add a login to a group', 'addToGroup'],
     ['remove <user-group> <login>', 'remove a login from a group', 'removeFromGroup'],
@@ -69,7 +69,7 @@ function addGroupCommands(auth: Command): void {
     group
       .command(usage)
       .description(description)
-      .action(doesInCluster(async () => (await load())[act]));
+      .action(lazyClusterAction(async () => (await load())[act]));
   }
 }
 
@@ -86,7 +86,7 @@ function addQuestions(auth: Command): void {
   )
     .option('-A, --all-namespaces', 'check all namespaces')
     .addOption(output())
-    .action(doesInCluster(async () => (await load()).printWhoCan));
+    .action(lazyClusterAction(async () => (await load()).printWhoCan));
   auth
     .command('what-can <who>')
     .description("show a subject's roles, including those of its groups; with -o wide, every permission")
@@ -99,5 +99,5 @@ function addQuestions(auth: Command): void {
     )
     .addOption(output('wide'))
     .addHelpText('after', subjects)
-    .action(doesInCluster(async () => (await load()).printWhatCan));
+    .action(lazyClusterAction(async () => (await load()).printWhatCan));
 }

@@ -2,8 +2,8 @@ import { type Command, Option } from 'commander';
 import { addBackupFileCommands } from './backup-file-commands.ts';
 import {
   addList,
-  does,
-  doesInCluster,
+  lazyAction,
+  lazyClusterAction,
   listOption,
   longestMs,
   namespaceOption,
@@ -27,10 +27,10 @@ export function addBackupCommands(program: Command): void {
   addScheduleCommands(backup);
   addList(backup, 'list the schedules, or the backups in a place', 'list [place]')
     .addHelpText('after', places)
-    .action(does(async () => (await import('../backup/list.ts')).listSchedulesOrBackups));
+    .action(lazyAction(async () => (await import('../backup/list.ts')).listSchedulesOrBackups));
   addChoice(backup.command('verify <place>'))
     .description('verify every file of a backup; needs no cluster')
-    .action(does(async () => (await import('../backup/verify.ts')).verifyBackup));
+    .action(lazyAction(async () => (await import('../backup/verify.ts')).verifyBackup));
   addChoice(backup.command('restore [place]'))
     .description(
       'restore an instance, a volume or a namespace; by default, the disks and images that have lost their data',
@@ -58,7 +58,7 @@ export function addBackupCommands(program: Command): void {
     .option('--keep-volumes', 'attach the volumes that still exist, instead of restoring copies of them')
     .addHelpText('after', fromPoint)
     .option('--isolated', 'start it without network access and host devices, to test the backup')
-    .action(doesInCluster(async () => (await import('../backup/restore.ts')).restoreBackup, longestMs));
+    .action(lazyClusterAction(async () => (await import('../backup/restore.ts')).restoreBackup, longestMs));
   addBackupFileCommands(backup, addChoice);
   backup
     .command('store <file>', { isDefault: true })
@@ -66,7 +66,7 @@ export function addBackupCommands(program: Command): void {
       'write only the store to a file, for "musterd cluster restore"; the word "store" is optional',
     )
     .action(
-      does(async () => {
+      lazyAction(async () => {
         const { takeBackup, takeImpliedBackup } = await import('../backup/store-backup.ts');
         return backup.args[0] === 'store' ? takeBackup : takeImpliedBackup;
       }),
@@ -83,35 +83,35 @@ function addScheduleCommands(backup: Command): void {
       'encrypt backups with the age key in this file, which is created if it does not exist',
     )
     .addHelpText('after', places)
-    .action(doesInCluster(async () => (await load()).createSchedule));
+    .action(lazyClusterAction(async () => (await load()).createSchedule));
   addSettings(backup.command('set <name>'))
     .description(
       'change the format of a schedule, or its times, retention, selection or drills, for which an empty value restores the default',
     )
-    .action(doesInCluster(async () => (await load()).changeSchedule));
+    .action(lazyClusterAction(async () => (await load()).changeSchedule));
   backup
     .command('run <name>')
     .description('run a backup now')
     .addOption(noWaitOption())
-    .action(doesInCluster(async () => (await load()).runSchedule, longestMs));
+    .action(lazyClusterAction(async () => (await load()).runSchedule, longestMs));
   backup
     .command('drill <name>')
     .description('test the newest backup now: restore, start and probe some instances without a network')
     .addOption(noWaitOption())
-    .action(doesInCluster(async () => (await import('../backup/drill.ts')).runDrill, longestMs));
+    .action(lazyClusterAction(async () => (await import('../backup/drill.ts')).runDrill, longestMs));
   backup
     .command('suspend <name>')
     .description('suspend a schedule')
-    .action(doesInCluster(async () => (await load()).suspendSchedule));
+    .action(lazyClusterAction(async () => (await load()).suspendSchedule));
   backup
     .command('resume <name>')
     .description('resume a schedule')
-    .action(doesInCluster(async () => (await load()).resumeSchedule));
+    .action(lazyClusterAction(async () => (await load()).resumeSchedule));
   backup
     .command('delete <name>')
     .alias('rm')
     .description('delete a schedule, and keep its backups')
-    .action(doesInCluster(async () => (await load()).deleteSchedule));
+    .action(lazyClusterAction(async () => (await load()).deleteSchedule));
 }
 
 function addSettings(command: Command): Command {

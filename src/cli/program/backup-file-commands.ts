@@ -2,8 +2,8 @@ import { Option, type Command } from 'commander';
 import {
   addList,
   addNamespaced,
-  does,
-  doesInCluster,
+  lazyAction,
+  lazyClusterAction,
   formatOption,
   outputOption,
   readNumber,
@@ -17,13 +17,13 @@ export function addBackupFileCommands(backup: Command, addChoice: (command: Comm
     .option('--volume <name>', 'only those that have this volume')
     .addOption(outputOption())
     .addOption(formatOption())
-    .action(doesInCluster(async () => (await import('../backup/restore-points.ts')).listPoints));
+    .action(lazyClusterAction(async () => (await import('../backup/restore-points.ts')).listPoints));
   addChoice(backup.command('items <place>'))
     .description('list the instances, volumes and images in a backup; needs no cluster')
     .option('-n, --namespace <namespace>', 'only those of this namespace')
     .addOption(outputOption())
     .addOption(formatOption())
-    .action(does(async () => (await load()).listItems));
+    .action(lazyAction(async () => (await load()).listItems));
   const file = backup.command('file').description('read single files from a backup; needs no cluster');
   const addDisk = (command: Command): Command =>
     addChoice(command)
@@ -39,11 +39,11 @@ export function addBackupFileCommands(backup: Command, addChoice: (command: Comm
       )
       .option('-n, --namespace <namespace>', 'the namespace; default: the only one that has this name');
   addDisk(addList(file, 'list a directory in a backup, such as web/etc', 'list <place> <directory>')).action(
-    does(async () => (await load()).listFiles),
+    lazyAction(async () => (await load()).listFiles),
   );
   addDisk(file.command('pull <place> <source> <destination>'))
     .description('copy a file, such as web/etc/hosts, out of a backup; "-" is standard output')
     .option('-r, --recursive', 'copy a directory into the destination directory')
     .option('-p, --create-dirs', 'create missing directories')
-    .action(does(async () => (await load()).pullFile));
+    .action(lazyAction(async () => (await load()).pullFile));
 }

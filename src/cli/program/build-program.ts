@@ -30,7 +30,7 @@ import { addStorageCommands } from './storage-commands.ts';
 import { addStrayCommands } from './stray-commands.ts';
 import { addTrashCommands } from './trash-commands.ts';
 import { addUiCommand } from './ui-commands.ts';
-import { does, doesInCluster, namespaceOption } from './flags.ts';
+import { lazyAction, lazyClusterAction, namespaceOption } from './flags.ts';
 import { addDashValues } from './input-hooks.ts';
 
 /** Builds the commands of `muster`. `output` redirects their help and errors, which go to the terminal by default. */
@@ -102,7 +102,7 @@ function addKubeconfigCommands(program: Command): void {
     .description('manage the kubeconfig')
     .command('refresh')
     .description("update the members' addresses in the kubeconfig")
-    .action(does(async () => (await import('../kubeconfig.ts')).refreshKubeconfig));
+    .action(lazyAction(async () => (await import('../kubeconfig.ts')).refreshKubeconfig));
 }
 
 function addExplainCommands(program: Command): void {
@@ -111,7 +111,7 @@ function addExplainCommands(program: Command): void {
     .command('placement <instance>')
     .description('list each member with the reason why it was or was not chosen')
     .addOption(namespaceOption())
-    .action(doesInCluster(async () => (await import('../explain.ts')).explainPlacement));
+    .action(lazyClusterAction(async () => (await import('../explain.ts')).explainPlacement));
   explain
     .command('loss [member]')
     .description(
@@ -125,7 +125,7 @@ function addExplainCommands(program: Command): void {
       'after',
       '\nExit code: 0 all instances survive, 3 some stay down, 4 a spec.mustSurvive is not met, 5 the quorum is lost.',
     )
-    .action(doesInCluster(async () => (await import('../explain-loss.ts')).explainLoss));
+    .action(lazyClusterAction(async () => (await import('../explain-loss.ts')).explainLoss));
 }
 
 function addDoctorCommand(program: Command): void {
@@ -139,7 +139,7 @@ function addDoctorCommand(program: Command): void {
     .option('--vm', 'also boot a tiny VM on this host, move it live to another member, and delete it')
     .option('--bios', 'like --vm, but boot the VM with a BIOS instead of UEFI')
     .addHelpText('after', '\nExit code: 0 no problems, 1 errors, 3 warnings only.')
-    .action(does(async () => (await import('../doctor/doctor.ts')).examine));
+    .action(lazyAction(async () => (await import('../doctor/doctor.ts')).examine));
 }
 
 function addSupportCommand(program: Command): void {
@@ -149,5 +149,5 @@ function addSupportCommand(program: Command): void {
       "write a tar file for troubleshooting, without secrets: versions, findings, objects, events, metrics and this host's log",
     )
     .addOption(dataDirOption())
-    .action(does(async () => (await import('../support-bundle/support-bundle.ts')).writeSupportBundle));
+    .action(lazyAction(async () => (await import('../support-bundle/support-bundle.ts')).writeSupportBundle));
 }

@@ -1,5 +1,5 @@
 import { type Command, InvalidArgumentError } from 'commander';
-import { does, doesInCluster } from './flags.ts';
+import { lazyAction, lazyClusterAction } from './flags.ts';
 import { dataDirOption } from './joining-commands.ts';
 
 const growing = () => import('../cloud/init.ts');
@@ -21,27 +21,27 @@ export function addCloudCommands(program: Command): void {
       '--anew',
       'after a restore on new hosts: first discard the Ceph cluster and disks of the old ones',
     )
-    .action(does(async () => (await growing()).initCloud));
+    .action(lazyAction(async () => (await growing()).initCloud));
   withSelf(cloud.command('join'))
     .description('join this host while "muster cloud init" or "muster cloud add" runs on another')
     .option('--preseed <file>', preseedHelp)
     .option('--initiator-address <address>', 'contact this host directly, if multicast does not reach it')
     .addOption(dataDirOption())
-    .action(does(async () => (await growing()).joinCloud));
+    .action(lazyAction(async () => (await growing()).joinCloud));
   withGrowing(cloud.command('add'))
     .description('let more hosts join, and set up their storage and networks')
-    .action(does(async () => (await growing()).addToCloud));
+    .action(lazyAction(async () => (await growing()).addToCloud));
   cloud
     .command('remove <member>')
     .description("move a member's instances and Ceph data to the others, and remove it")
     .option('-f, --force', 'for a lost member: discard the instances and volumes that only it has')
     .option('-y, --yes', 'do not ask for confirmation')
-    .action(does(async () => (await import('../cloud/remove.ts')).removeFromCloud));
+    .action(lazyAction(async () => (await import('../cloud/remove.ts')).removeFromCloud));
   cloud
     .command('status')
     .description('show the services of each member, and any problems')
     .addHelpText('after', '\nExit code: 0 no problems, 1 errors, 3 warnings only.')
-    .action(doesInCluster(async () => (await import('../cloud/status.ts')).printCloud));
+    .action(lazyClusterAction(async () => (await import('../cloud/status.ts')).printCloud));
   addDiskCommands(cloud.command('disk').description("manage the members' disks and Ceph's disks"));
 }
 
@@ -49,23 +49,23 @@ function addDiskCommands(disk: Command): void {
   disk
     .command('list')
     .description('list the disks of all members, and their contents')
-    .action(doesInCluster(async () => (await disks()).listDisks));
+    .action(lazyClusterAction(async () => (await disks()).listDisks));
   withPlan(disk.command('add <member> <path>'))
     .description('add a disk to Ceph')
     .option('--wipe', 'wipe the disk if it is not empty; its data is lost')
-    .action(does(async () => (await disks()).addDisk));
+    .action(lazyAction(async () => (await disks()).addDisk));
   disk
     .command('remove <member> <disk>')
     .description('move the data off a Ceph disk (path, CephDisk or osd.N), and remove it')
     .option('-f, --force', 'do not wait for its data to move; data without another copy is lost')
     .option('-y, --yes', 'do not ask for confirmation')
     .option('--no-wait', 'return as soon as the cluster has accepted the request')
-    .action(does(async () => (await disks()).removeDisk));
+    .action(lazyAction(async () => (await disks()).removeDisk));
   disk
     .command('wipe <member> <path>')
     .description('wipe an unused disk; its data is lost')
     .option('-y, --yes', 'do not ask for confirmation')
-    .action(does(async () => (await disks()).wipeDisk));
+    .action(lazyAction(async () => (await disks()).wipeDisk));
 }
 
 function withSelf(command: Command): Command {

@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import { addList, does, doesInCluster, formatOption, longestMs, outputOption } from './flags.ts';
+import { addList, lazyAction, lazyClusterAction, formatOption, longestMs, outputOption } from './flags.ts';
 import { takesInput } from './input-hooks.ts';
 import { addLinkCommands } from './link-commands.ts';
 import { addMaintenanceCommands } from './maintenance-commands.ts';
@@ -11,13 +11,13 @@ export function addClusterCommands(program: Command): void {
     .command('cluster')
     .description('manage members, cluster settings and links to other clusters');
   addList(cluster, 'list the members, their roles and states').action(
-    doesInCluster(async () => (await import('../cluster/list.ts')).listMembers),
+    lazyClusterAction(async () => (await import('../cluster/list.ts')).listMembers),
   );
   cluster
     .command('show [member]')
     .description('show the details of a member, or of the cluster')
     .addOption(outputOption('yaml'))
-    .action(doesInCluster(async () => (await import('../cluster/list.ts')).showMember));
+    .action(lazyClusterAction(async () => (await import('../cluster/list.ts')).showMember));
   addJoinCommands(cluster);
   addMaintenanceCommands(cluster);
   addLeaveCommands(cluster);
@@ -34,17 +34,17 @@ function addJoinCommands(cluster: Command): void {
     .command('add <member>')
     .description('print a single-use token with which a host can join under this name')
     .option('-q, --quiet', 'print only the token')
-    .action(doesInCluster(async () => (await import('../cluster/tokens.ts')).addMember));
+    .action(lazyClusterAction(async () => (await import('../cluster/tokens.ts')).addMember));
   cluster
     .command('list-tokens')
     .description('list the unused join tokens')
     .addOption(outputOption())
     .addOption(formatOption())
-    .action(doesInCluster(async () => (await import('../cluster/tokens.ts')).listTokens));
+    .action(lazyClusterAction(async () => (await import('../cluster/tokens.ts')).listTokens));
   cluster
     .command('revoke-token <member>')
     .description('revoke the join token for this name')
-    .action(doesInCluster(async () => (await import('../cluster/tokens.ts')).revokeToken));
+    .action(lazyClusterAction(async () => (await import('../cluster/tokens.ts')).revokeToken));
 }
 
 function addLeaveCommands(cluster: Command): void {
@@ -52,7 +52,7 @@ function addLeaveCommands(cluster: Command): void {
     .command('fenced <member>')
     .description("confirm that an offline member's host is off, so that its instances are healed")
     .option('-y, --yes', 'do not ask for confirmation')
-    .action(does(async () => (await import('../cluster/fenced.ts')).declareFenced));
+    .action(lazyAction(async () => (await import('../cluster/fenced.ts')).declareFenced));
   cluster
     .command('remove <member>')
     .alias('rm')
@@ -63,7 +63,7 @@ function addLeaveCommands(cluster: Command): void {
       "the member's disk may be stolen: implies --force, and immediately rotates the cluster's keys",
     )
     .option('-y, --yes', 'do not ask for confirmation')
-    .action(does(async () => (await import('../cluster/remove.ts')).removeMember));
+    .action(lazyAction(async () => (await import('../cluster/remove.ts')).removeMember));
 }
 
 function addRenameCommand(cluster: Command): void {
@@ -71,7 +71,7 @@ function addRenameCommand(cluster: Command): void {
     .command('rename <member> <new-name>')
     .alias('mv')
     .description('rename a member; its instances keep running')
-    .action(does(async () => (await import('../cluster/rename.ts')).renameMember));
+    .action(lazyAction(async () => (await import('../cluster/rename.ts')).renameMember));
 }
 
 function addCertificateCommand(cluster: Command): void {
@@ -82,11 +82,11 @@ function addCertificateCommand(cluster: Command): void {
     .description(
       "serve a custom certificate to clients: PEM, the server's first, each followed by its issuer",
     )
-    .action(does(async () => (await load()).updateCertificate));
+    .action(lazyAction(async () => (await load()).updateCertificate));
   cluster
     .command('remove-certificate')
     .description("serve the members' own certificates again")
-    .action(does(async () => (await load()).removeCertificate));
+    .action(lazyAction(async () => (await load()).removeCertificate));
   cluster
     .command('rotate-authority')
     .description("replace the cluster's CA with a new one, for example after its key has leaked")
@@ -95,7 +95,7 @@ function addCertificateCommand(cluster: Command): void {
     .option('--cancel', 'roll back to the old CA, while it is still trusted')
     .option('--again', 'rotate even if the CA was rotated within the last day')
     .option('-y, --yes', 'with --now: do not ask, even if the rotation invalidates this kubeconfig')
-    .action(does(async () => (await import('../cluster/rotate-authority.ts')).rotateAuthority));
+    .action(lazyAction(async () => (await import('../cluster/rotate-authority.ts')).rotateAuthority));
 }
 
 /** `muster cluster virtual-address …`: one more address for the API, that moves with a healthy member. */
@@ -107,18 +107,18 @@ function addVirtualAddressCommands(cluster: Command): void {
   virtual
     .command('get')
     .description('print the address')
-    .action(doesInCluster(async () => (await load()).printVirtualAddress));
+    .action(lazyClusterAction(async () => (await load()).printVirtualAddress));
   virtual
     .command('set <address>')
     .description('set the address; members need keepalived')
     .option('--interface <name>', 'the interface that gets the address; default: the one in the same subnet')
     .option('--port <port>', 'API port at that address; default 8443')
     .option('--router-id <id>', 'VRRP router ID, if other routers use the default, 51')
-    .action(doesInCluster(async () => (await load()).setVirtualAddress));
+    .action(lazyClusterAction(async () => (await load()).setVirtualAddress));
   virtual
     .command('unset')
     .description('remove the address')
-    .action(doesInCluster(async () => (await load()).unsetVirtualAddress));
+    .action(lazyClusterAction(async () => (await load()).unsetVirtualAddress));
 }
 
 /** Adds the `muster cluster group` commands. */
@@ -128,36 +128,36 @@ function addClusterGroupCommands(cluster: Command): void {
     .command('group')
     .description('manage cluster groups: named sets of members for placement');
   addList(group, 'list the groups and their members').action(
-    doesInCluster(async () => (await load()).listGroups),
+    lazyClusterAction(async () => (await load()).listGroups),
   );
   group
     .command('show <group>')
     .description('show the details of a group')
     .addOption(outputOption('yaml'))
-    .action(doesInCluster(async () => (await load()).showGroup));
+    .action(lazyClusterAction(async () => (await load()).showGroup));
   group
     .command('edit <group>')
     .description('edit a group in an editor, or from standard input')
-    .action(doesInCluster(async () => (await load()).editGroup, longestMs));
+    .action(lazyClusterAction(async () => (await load()).editGroup, longestMs));
   takesInput('ClusterGroup', group.command('create <group>'))
     .description('create an empty group')
     .option('--description <text>', 'a description')
-    .action(doesInCluster(async () => (await load()).createGroup));
+    .action(lazyClusterAction(async () => (await load()).createGroup));
   group
     .command('delete <group>')
     .description('delete an empty group')
     .alias('rm')
-    .action(doesInCluster(async () => (await load()).deleteGroup));
+    .action(lazyClusterAction(async () => (await load()).deleteGroup));
   group
     .command('assign <member> <groups>')
     .description('set the groups of a member, separated by commas')
-    .action(doesInCluster(async () => (await load()).assignGroups));
+    .action(lazyClusterAction(async () => (await load()).assignGroups));
   group
     .command('add <member> <group>')
     .description('add a member to a group')
-    .action(doesInCluster(async () => (await load()).addToGroup));
+    .action(lazyClusterAction(async () => (await load()).addToGroup));
   group
     .command('remove <member> <group>')
     .description('remove a member from a group')
-    .action(doesInCluster(async () => (await load()).removeFromGroup));
+    .action(lazyClusterAction(async () => (await load()).removeFromGroup));
 }

@@ -1,5 +1,5 @@
 import { Argument, type Command } from 'commander';
-import { does, type GlobalFlags } from './flags.ts';
+import { lazyAction, type GlobalFlags } from './flags.ts';
 
 type Shell = 'bash' | 'fish' | 'zsh';
 
@@ -42,7 +42,7 @@ export function addCompletionCommands(program: Command): void {
       process.stdout.write(completionScripts[shell]);
     });
   program.command('__complete [words...]', { hidden: true }).action(
-    does(async () => {
+    lazyAction(async () => {
       const { printCandidates } = await import('../completion/complete.ts');
       return (words: readonly string[], flags: GlobalFlags) => printCandidates(program, words, flags);
     }),

@@ -1,7 +1,7 @@
 import type { Command } from 'commander';
 import { instanceKeys } from '../../lxd/key-tables.ts';
 import { addDeviceCommands } from './device-commands.ts';
-import { addNamespaced, does, doesInCluster, longestMs, namespaceOption } from './flags.ts';
+import { addNamespaced, lazyAction, lazyClusterAction, longestMs, namespaceOption } from './flags.ts';
 
 const keys = [...Object.keys(instanceKeys), 'environment.*', 'user.*'];
 const help = `
@@ -19,7 +19,7 @@ export function addConfigCommands(program: Command): void {
     .description("print an instance's own configuration, without its profiles; without a name, the cluster's")
     .option('-e, --expanded', 'include the configuration from its profiles')
     .addOption(namespaceOption())
-    .action(doesInCluster(async () => (await load()).showConfig));
+    .action(lazyClusterAction(async () => (await load()).showConfig));
   addNamespaced(
     config,
     'get <instance> [key]',
@@ -27,23 +27,23 @@ export function addConfigCommands(program: Command): void {
   )
     .option('-e, --expanded', 'include the settings from its profiles')
     .addHelpText('after', help)
-    .action(doesInCluster(async () => (await load()).printConfig));
+    .action(lazyClusterAction(async () => (await load()).printConfig));
   addNamespaced(
     config,
     'set <instance> [settings...]',
     'change settings: muster config set web limits.memory=1GiB',
   )
     .addHelpText('after', help)
-    .action(does(async () => (await load()).changeConfig));
+    .action(lazyAction(async () => (await load()).changeConfig));
   addNamespaced(config, 'unset <instance> [key]', 'unset a setting, so that the profiles apply again').action(
-    does(async () => (await load()).unsetConfig),
+    lazyAction(async () => (await load()).unsetConfig),
   );
   addNamespaced(
     config,
     'edit [instance]',
     'edit an instance, or the cluster, in an editor or from standard input',
   ).action(
-    doesInCluster(async () => (await import('../shared/forms/edit-settings.ts')).editInstance, longestMs),
+    lazyClusterAction(async () => (await import('../shared/forms/edit-settings.ts')).editInstance, longestMs),
   );
   addDeviceCommands(config, 'instance');
   addDeviceCommands(program, 'instance');

@@ -1,6 +1,6 @@
 import type { Command } from 'commander';
 import type { ConfiguredKind } from '../instance/shared/configured.ts';
-import { addNamespaced, doesInCluster, doesWithConfigured } from './flags.ts';
+import { addNamespaced, lazyClusterAction, doesWithConfigured } from './flags.ts';
 
 const examples = `
   muster config device add web films disk source=/srv/films path=/films readonly=true
@@ -37,5 +37,5 @@ export function addDeviceCommands(parent: Command, kind: ConfiguredKind): void {
     device,
     'override <instance> <device> [settings...]',
     "change a profile's device for one instance: muster device override web root size=10GiB",
-  ).action(doesInCluster(async () => (await load()).overrideDevice));
+  ).action(lazyClusterAction(async () => (await load()).overrideDevice));
 }

@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import { addNamespaced, doesInCluster, longestMs, namespaceOption } from './flags.ts';
+import { addNamespaced, lazyClusterAction, longestMs, namespaceOption } from './flags.ts';
 
 const help = `
 A file in an instance is written INSTANCE/PATH: web/etc/hosts. A container does not have to be running.`;
@@ -28,7 +28,7 @@ export function addFileCommands(program: Command): void {
       'mode in the instance, such as 644, with the same default; not applied to directories',
     )
     .addOption(namespaceOption())
-    .action(doesInCluster(async () => (await load()).pushFiles, longestMs));
+    .action(lazyClusterAction(async () => (await load()).pushFiles, longestMs));
   file
     .command('pull <files...>')
     .description(
@@ -37,18 +37,18 @@ export function addFileCommands(program: Command): void {
     .option('-r, --recursive', 'include directories and their contents')
     .option('-p, --create-dirs', 'create missing directories')
     .addOption(namespaceOption())
-    .action(doesInCluster(async () => (await load()).pullFiles, longestMs));
+    .action(lazyClusterAction(async () => (await load()).pullFiles, longestMs));
   addNamespaced(file, 'edit <file>', 'edit a file in an instance').action(
-    doesInCluster(async () => (await load()).editFile, longestMs),
+    lazyClusterAction(async () => (await load()).editFile, longestMs),
   );
   addNamespaced(file, 'list <directory>', 'list a directory in an instance')
     .alias('ls')
-    .action(doesInCluster(async () => (await load()).listFiles, longestMs));
+    .action(lazyClusterAction(async () => (await load()).listFiles, longestMs));
   file
     .command('delete <files...>')
     .alias('rm')
     .description('delete files in an instance')
     .option('-r, --recursive', 'include directories and their contents')
     .addOption(namespaceOption())
-    .action(doesInCluster(async () => (await load()).deleteFiles, longestMs));
+    .action(lazyClusterAction(async () => (await load()).deleteFiles, longestMs));
 }

@@ -34,16 +34,16 @@ type ActInCluster = (connection: ClusterConnection, ...given: never[]) => Promis
  * Returns an action that lazily imports the function that `find` resolves to. That function gets the command's arguments,
  * followed by its flags merged with the program's.
  */
-export function does(find: () => Promise<Act>) {
+export function lazyAction(find: () => Promise<Act>) {
   return async (...given: readonly unknown[]): Promise<void> => {
     const act = await find();
     await act(...(readGiven(given) as never[]));
   };
 }
 
-/** Like `does`, for a command that needs a cluster. The function first gets the connection, with the selected namespace. */
-export function doesInCluster(find: () => Promise<ActInCluster>, limitMs?: number) {
-  return does(async () => {
+/** Like `lazyAction`, for a command that needs a cluster. The function first gets the connection, with the selected namespace. */
+export function lazyClusterAction(find: () => Promise<ActInCluster>, limitMs?: number) {
+  return lazyAction(async () => {
     const [act, { withCluster }] = await Promise.all([find(), import('../shared/cluster-connection.ts')]);
     return async (...given: readonly unknown[]) => {
       const flags = given.at(-1) as GlobalFlags & { readonly namespace?: string };
@@ -57,12 +57,12 @@ export function doesInCluster(find: () => Promise<ActInCluster>, limitMs?: numbe
   });
 }
 
-/** Like `doesInCluster`, for a command whose first argument names an instance or a profile. The function gets that object. */
+/** Like `lazyClusterAction`, for a command whose first argument names an instance or a profile. The function gets that object. */
 export function doesWithConfigured(
   kind: ConfiguredKind,
   find: () => Promise<(owner: Configured, ...given: never[]) => Promise<void> | void>,
 ) {
-  return doesInCluster(async () => {
+  return lazyClusterAction(async () => {
     const [act, { openConfigured }] = await Promise.all([find(), import('../instance/shared/configured.ts')]);
     return async (connection, name: string, ...given: never[]) => {
       await act(await openConfigured(connection, kind, name), ...given);

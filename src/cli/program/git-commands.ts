@@ -1,7 +1,7 @@
 import { Option, type Command } from 'commander';
 import {
   addNamespaced,
-  doesInCluster,
+  lazyClusterAction,
   formatOption,
   listOption,
   noWaitOption,
@@ -50,33 +50,33 @@ export function addGitCommands(program: Command): void {
       ]),
     )
     .addOption(noWaitOption())
-    .action(doesInCluster(async () => (await load()).addRepository, syncMs));
+    .action(lazyClusterAction(async () => (await load()).addRepository, syncMs));
   add('list', 'list the repositories')
     .alias('ls')
     .option('-A, --all-namespaces', 'in all namespaces')
     .addOption(outputOption())
     .addOption(formatOption())
-    .action(doesInCluster(async () => (await load()).listRepositories));
+    .action(lazyClusterAction(async () => (await load()).listRepositories));
   add(
     'status <name>',
     'show the commit, the plan of a held commit, and refused, drifted and leftover objects',
   )
     .alias('diff')
     .addHelpText('after', '\nExit code: 0 the cluster matches the newest commit, 1 it does not.')
-    .action(doesInCluster(async () => (await load()).showRepository));
+    .action(lazyClusterAction(async () => (await load()).showRepository));
   add('sync <name>', 'fetch now, and wait until the newest commit is applied or refused')
     .addOption(noWaitOption())
-    .action(doesInCluster(async () => (await load()).syncRepository, syncMs));
+    .action(lazyClusterAction(async () => (await load()).syncRepository, syncMs));
   add('approve <name> <commit>', 'approve the held commit, and wait until it is applied')
     .addOption(noWaitOption())
-    .action(doesInCluster(async () => (await load()).approveCommit, syncMs));
+    .action(lazyClusterAction(async () => (await load()).approveCommit, syncMs));
   add('suspend <name>', 'stop fetching, applying and reverting until the repository is resumed').action(
-    doesInCluster(async () => (await load()).suspendRepository),
+    lazyClusterAction(async () => (await load()).suspendRepository),
   );
   add('resume <name>', 'resume a suspended repository').action(
-    doesInCluster(async () => (await load()).resumeRepository),
+    lazyClusterAction(async () => (await load()).resumeRepository),
   );
   add('remove <name>', 'remove a repository, and keep its objects')
     .alias('rm')
-    .action(doesInCluster(async () => (await load()).removeRepository));
+    .action(lazyClusterAction(async () => (await load()).removeRepository));
 }

@@ -1,12 +1,12 @@
 import { type Command, InvalidArgumentError, Option } from 'commander';
-import { addList, does, doesInCluster, listOption, readNumber } from './flags.ts';
+import { addList, lazyAction, lazyClusterAction, listOption, readNumber } from './flags.ts';
 import { dataDirOption } from './joining-commands.ts';
 
 export function addHostCommands(program: Command): void {
   const host = program.command('host').description('provision hosts for a cluster, as VMs or from MAAS');
   addCreateCommand(host);
   addList(host, 'list the hosts that were provisioned for this cluster').action(
-    doesInCluster(async () => (await import('../host/hosts.ts')).listHosts),
+    lazyClusterAction(async () => (await import('../host/hosts.ts')).listHosts),
   );
   addPlaceOptions(host.command('delete <name...>'))
     .description("remove the hosts' members, and delete the VMs or release the MAAS machines")
@@ -16,16 +16,16 @@ export function addHostCommands(program: Command): void {
     )
     .option('--force', 'delete even if instances, volumes or the whole cluster are lost')
     .option('-y, --yes', 'do not ask for confirmation')
-    .action(does(async () => (await import('../host/delete.ts')).deleteHosts));
+    .action(lazyAction(async () => (await import('../host/delete.ts')).deleteHosts));
   host
     .command('connect-maas <url>')
     .description('add a MAAS server; the API key is prompted for, or read from standard input')
-    .action(does(async () => (await import('../host/hosts.ts')).connectMaas));
+    .action(lazyAction(async () => (await import('../host/hosts.ts')).connectMaas));
   host
     .command('hand-over', { hidden: true })
     .description("serve this host's kubeconfig once, to a client with the key given on standard input")
     .addOption(dataDirOption())
-    .action(does(async () => (await import('../host/hosts.ts')).handOver));
+    .action(lazyAction(async () => (await import('../host/hosts.ts')).handOver));
 }
 
 function addCreateCommand(host: Command): void {
@@ -64,7 +64,7 @@ function addCreateCommand(host: Command): void {
     .addOption(listOption('--tag <tag>', 'maas: only machines with this tag'))
     .option('--zone <zone>', 'maas: only machines in this zone')
     .option('--pool <pool>', 'maas: only machines in this resource pool')
-    .action(does(async () => (await import('../host/create.ts')).createHosts));
+    .action(lazyAction(async () => (await import('../host/create.ts')).createHosts));
 }
 
 function addPlaceOptions(command: Command): Command {

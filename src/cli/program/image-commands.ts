@@ -2,8 +2,8 @@ import { type Command, Option } from 'commander';
 import {
   addList,
   addNamespaced,
-  does,
-  doesInCluster,
+  lazyAction,
+  lazyClusterAction,
   formatOption,
   listOption,
   longestMs,
@@ -30,26 +30,26 @@ export function addImageCommands(program: Command): void {
     .alias('ls')
     .addOption(outputOption())
     .addOption(formatOption())
-    .action(doesInCluster(async () => (await load()).listImages, longestMs));
+    .action(lazyClusterAction(async () => (await load()).listImages, longestMs));
   addNamespaced(image, 'show <image>', 'show the details of an image')
     .alias('info')
-    .action(doesInCluster(async () => (await load()).showImage));
+    .action(lazyClusterAction(async () => (await load()).showImage));
   image
     .command('import <file> [rootfs]')
     .description('import an image from files or a URL: one tarball, or the metadata and the root file system')
     .addOption(new Option('--alias <name>', 'name of the image; default: derived from the file name'))
     .option('--vm', 'import a VM image; a plain qcow2 or raw disk is enough')
     .addOption(namespaceOption())
-    .action(doesInCluster(async () => (await import('../image/import.ts')).importOneImage, longestMs));
+    .action(lazyClusterAction(async () => (await import('../image/import.ts')).importOneImage, longestMs));
   image
     .command('copy <image> [name]')
     .description('copy an image from a remote, or under another name')
     .option('--vm', 'use the VM image')
     .option('--auto-update', "keep it updated to the remote's newest version")
     .addOption(namespaceOption())
-    .action(doesInCluster(async () => (await load()).copyOneImage, longestMs));
+    .action(lazyClusterAction(async () => (await load()).copyOneImage, longestMs));
   addNamespaced(image, 'refresh <image>', "update an image to its remote's newest version").action(
-    doesInCluster(async () => (await import('../image/refresh.ts')).refreshImage, longestMs),
+    lazyClusterAction(async () => (await import('../image/refresh.ts')).refreshImage, longestMs),
   );
   image
     .command('build <system> [file]')
@@ -57,14 +57,14 @@ export function addImageCommands(program: Command): void {
     .addOption(listOption('--package <name>', 'an additional package to install'))
     .option('--vm', 'build a VM image: a qcow2 disk with kernel, signed boot loader and cloud-init')
     .option('--mirror <url>', 'the Debian mirror')
-    .action(does(async () => (await import('../image/build.ts')).buildImage));
+    .action(lazyAction(async () => (await import('../image/build.ts')).buildImage));
   image
     .command('delete <images...>')
     .alias('rm')
     .description('delete unused images')
     .option('-f, --force', forceHelp)
     .addOption(namespaceOption())
-    .action(doesInCluster(async () => (await load()).deleteImages));
+    .action(lazyClusterAction(async () => (await load()).deleteImages));
   addExportCommand(image);
   addAliasCommands(image);
   addRemoteCommands(program);
@@ -75,7 +75,7 @@ function addExportCommand(image: Command): void {
     image,
     'export <image> [file]',
     'export an image to FILE for "muster image import"; separate metadata goes to FILE.meta',
-  ).action(doesInCluster(async () => (await import('../image/export.ts')).exportImage, longestMs));
+  ).action(lazyClusterAction(async () => (await import('../image/export.ts')).exportImage, longestMs));
 }
 
 function addAliasCommands(image: Command): void {
@@ -84,28 +84,28 @@ function addAliasCommands(image: Command): void {
     .command('create <name> <image>')
     .addOption(namespaceOption())
     .description('add an alias to an image')
-    .action(doesInCluster(async () => (await load()).createAlias, longestMs));
+    .action(lazyClusterAction(async () => (await load()).createAlias, longestMs));
   alias
     .command('delete <image>')
     .alias('rm')
     .description('remove an alias from an image that has another name')
     .option('-f, --force', forceHelp)
     .addOption(namespaceOption())
-    .action(doesInCluster(async () => (await load()).deleteAlias));
+    .action(lazyClusterAction(async () => (await load()).deleteAlias));
 }
 
 function addRemoteCommands(program: Command): void {
   const loadRemotes = () => import('../remote.ts');
   const remote = program.command('remote').description('manage image servers');
-  addList(remote, 'list them').action(doesInCluster(async () => (await loadRemotes()).listRemotes));
+  addList(remote, 'list them').action(lazyClusterAction(async () => (await loadRemotes()).listRemotes));
   remote
     .command('add <name> <url>')
     .description('add a simplestreams server or a registry, for all namespaces')
     .addOption(new Option('--protocol <protocol>', 'oci for a registry').choices(['simplestreams', 'oci']))
-    .action(doesInCluster(async () => (await loadRemotes()).addRemote));
+    .action(lazyClusterAction(async () => (await loadRemotes()).addRemote));
   remote
     .command('remove <remote>')
     .alias('rm')
     .description('remove a remote, and keep its images')
-    .action(doesInCluster(async () => (await loadRemotes()).removeRemote));
+    .action(lazyClusterAction(async () => (await loadRemotes()).removeRemote));
 }

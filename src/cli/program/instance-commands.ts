@@ -2,8 +2,8 @@ import { Option, type Command } from 'commander';
 import { columnsHelp } from '../instance/shared/instance-columns.ts';
 import {
   addNamespaced,
-  does,
-  doesInCluster,
+  lazyAction,
+  lazyClusterAction,
   formatOption,
   listOption,
   longestMs,
@@ -45,13 +45,13 @@ export function addInstanceCommands(program: Command): void {
       '--target <member>',
       'the member that has its mounted paths, or @GROUP for any member of a cluster group',
     )
-    .action(does(async () => (await import('../compose/compose.ts')).printCompose));
+    .action(lazyAction(async () => (await import('../compose/compose.ts')).printCompose));
   program
     .command('info <instance>')
     .description("show an instance's state, and what it is waiting for")
     .addOption(outputOption())
     .addOption(namespaceOption())
-    .action(doesInCluster(async () => (await import('../instance/info.ts')).printInstance));
+    .action(lazyClusterAction(async () => (await import('../instance/info.ts')).printInstance));
   addNamespaced(
     program,
     'top [instance]',
@@ -60,7 +60,7 @@ export function addInstanceCommands(program: Command): void {
     .option('-A, --all-namespaces', 'include all namespaces')
     .addOption(outputOption())
     .addOption(formatOption())
-    .action(doesInCluster(async () => (await import('../instance/top.ts')).printUsage));
+    .action(lazyClusterAction(async () => (await import('../instance/top.ts')).printUsage));
   addStateCommands(program);
   addDeleteCommand(program);
 }
@@ -78,7 +78,7 @@ function addListCommand(program: Command): void {
     .option('-c, --columns <letters>', `columns to show: ${columnsHelp}`)
     .addOption(outputOption())
     .addOption(formatOption())
-    .action(doesInCluster(async () => (await import('../instance/list.ts')).listInstances));
+    .action(lazyClusterAction(async () => (await import('../instance/list.ts')).listInstances));
 }
 
 function addLaunchCommand(program: Command, name: string, description: string): Command {
@@ -121,7 +121,7 @@ function addLaunchCommand(program: Command, name: string, description: string): 
       if (rawArgs.includes('--')) command.setOptionValue('args', rawArgs.slice(rawArgs.indexOf('--') + 1));
     })
     .action(
-      doesInCluster(
+      lazyClusterAction(
         async () => (await import('../instance/launch.ts')).launchWithWords,
         longestMs, // the image may have to be downloaded first
       ),
@@ -143,7 +143,7 @@ function addStateCommands(program: Command): void {
     )
     .addOption(namespaceOption())
     .addOption(noWaitOption())
-    .action(doesInCluster(async () => (await load()).startInstances, longestMs));
+    .action(lazyClusterAction(async () => (await load()).startInstances, longestMs));
   program
     .command('stop [instances...]')
     .description('shut instances down, and wait until they have stopped')
@@ -156,15 +156,15 @@ function addStateCommands(program: Command): void {
     .addOption(namespaceOption())
     .option('-f, --force', 'kill them instead of waiting for their shutdown')
     .addOption(noWaitOption())
-    .action(doesInCluster(async () => (await load()).stopInstances, longestMs));
+    .action(lazyClusterAction(async () => (await load()).stopInstances, longestMs));
   addNamespaced(program, 'freeze <instances...>', 'pause instances, keeping their memory')
     .alias('pause')
     .addOption(noWaitOption())
-    .action(doesInCluster(async () => (await load()).freezeInstances, instanceCommandMs));
+    .action(lazyClusterAction(async () => (await load()).freezeInstances, instanceCommandMs));
   addNamespaced(program, 'unfreeze <instances...>', 'resume frozen instances')
     .alias('resume')
     .addOption(noWaitOption())
-    .action(doesInCluster(async () => (await load()).unfreezeInstances, instanceCommandMs));
+    .action(lazyClusterAction(async () => (await load()).unfreezeInstances, instanceCommandMs));
   program
     .command('restart [instances...]')
     .description('restart instances')
@@ -172,7 +172,7 @@ function addStateCommands(program: Command): void {
     .addOption(namespaceOption())
     .option('-f, --force', 'kill them instead of waiting for their shutdown')
     .addOption(noWaitOption())
-    .action(doesInCluster(async () => (await load()).restartInstances, longestMs));
+    .action(lazyClusterAction(async () => (await load()).restartInstances, longestMs));
 }
 
 function addDeleteCommand(program: Command): void {
@@ -185,6 +185,9 @@ function addDeleteCommand(program: Command): void {
     .addOption(namespaceOption())
     .addOption(noWaitOption())
     .action(
-      doesInCluster(async () => (await import('../instance/state.ts')).deleteInstances, instanceCommandMs),
+      lazyClusterAction(
+        async () => (await import('../instance/state.ts')).deleteInstances,
+        instanceCommandMs,
+      ),
     );
 }

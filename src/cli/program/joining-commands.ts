@@ -1,5 +1,5 @@
 import { type Command, InvalidArgumentError, Option } from 'commander';
-import { does } from './flags.ts';
+import { lazyAction } from './flags.ts';
 
 const longestSessionSeconds = 3_600;
 
@@ -23,7 +23,7 @@ export function addJoinCommand(program: Command): void {
       longestSessionSeconds,
     )
     .addOption(dataDirOption())
-    .action(does(async () => (await import('../join.ts')).joinHost));
+    .action(lazyAction(async () => (await import('../join.ts')).joinHost));
 }
 
 export function addSetupCommand(program: Command): void {
@@ -39,7 +39,7 @@ export function addSetupCommand(program: Command): void {
       '\nInstalls the missing Debian packages, compiles the helpers, and installs the result as the Debian\n' +
         'package "muster". A running member restarts; its instances keep running. Needs root.',
     )
-    .action(does(async () => (await import('../setup/setup.ts')).setUpHost));
+    .action(lazyAction(async () => (await import('../setup/setup.ts')).setUpHost));
 }
 
 export function dataDirOption(): Option {
@@ -68,7 +68,7 @@ export function addInitCommand(program: Command): void {
     .option('-y, --yes', 'with --discover: accept every host that knows the passphrase, without asking')
     .option('--session-timeout <seconds>', 'with --discover: how long hosts may join', readSeconds, 3_600)
     .addOption(dataDirOption())
-    .action(does(async () => (await import('../init/init.ts')).initHost));
+    .action(lazyAction(async () => (await import('../init/init.ts')).initHost));
 }
 
 function readCount(text: string): number {

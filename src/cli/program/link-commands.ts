@@ -1,7 +1,7 @@
 import { type Command, Option } from 'commander';
 import { linkVariable } from '../shared/link-variable.ts';
 import { UsageError } from '../../base/usage-error.ts';
-import { addList, doesInCluster, listOption, longestMs, outputOption } from './flags.ts';
+import { addList, lazyClusterAction, listOption, longestMs, outputOption } from './flags.ts';
 import { takesInput } from './input-hooks.ts';
 
 /** These commands act on this host, or change what a kubeconfig trusts. A linked cluster must not influence either. */
@@ -43,40 +43,40 @@ export function addLinkCommands(cluster: Command): void {
   const link = cluster.command('link').description('manage links to other clusters');
   addCreateCommand(link);
   addList(link, 'list the links and their states').action(
-    doesInCluster(async () => (await load()).listLinks),
+    lazyClusterAction(async () => (await load()).listLinks),
   );
   link
     .command('show <link>')
     .description('show the details of a link')
     .addOption(outputOption('yaml'))
-    .action(doesInCluster(async () => (await load()).showLink));
+    .action(lazyClusterAction(async () => (await load()).showLink));
   link
     .command('info <link>')
     .description('show the last response of each member of the other cluster')
-    .action(doesInCluster(async () => (await load()).printLinkInfo));
+    .action(lazyClusterAction(async () => (await load()).printLinkInfo));
   link
     .command('edit <link>')
     .description("edit a link's groups, addresses and description, in an editor or from standard input")
     .action(
-      doesInCluster(async () => (await import('../shared/forms/edit-settings.ts')).editLink, longestMs),
+      lazyClusterAction(async () => (await import('../shared/forms/edit-settings.ts')).editLink, longestMs),
     );
   link
     .command('get <link> <key>')
     .description('print a user.* key')
-    .action(doesInCluster(async () => (await load()).getLinkKey));
+    .action(lazyClusterAction(async () => (await load()).getLinkKey));
   link
     .command('set <link> <key=value...>')
     .description('set user.* keys')
-    .action(doesInCluster(async () => (await load()).setLinkKeys));
+    .action(lazyClusterAction(async () => (await load()).setLinkKeys));
   link
     .command('unset <link> <key>')
     .description('unset a user.* key')
-    .action(doesInCluster(async () => (await load()).unsetLinkKey));
+    .action(lazyClusterAction(async () => (await load()).unsetLinkKey));
   link
     .command('delete <link>')
     .alias('rm')
     .description('immediately revoke a link on this side')
-    .action(doesInCluster(async () => (await load()).deleteLink));
+    .action(lazyClusterAction(async () => (await load()).deleteLink));
 }
 
 function addCreateCommand(link: Command): void {
@@ -109,6 +109,6 @@ function addCreateCommand(link: Command): void {
     )
     .option('-q, --quiet', 'print only the token')
     .action(
-      doesInCluster(async () => (await import('../cluster/link/create-link.ts')).createLink, longestMs),
+      lazyClusterAction(async () => (await import('../cluster/link/create-link.ts')).createLink, longestMs),
     );
 }

@@ -1,5 +1,5 @@
 import { type Command, Option } from 'commander';
-import { doesInCluster, longestMs, noWaitOption, readNumber } from './flags.ts';
+import { lazyClusterAction, longestMs, noWaitOption, readNumber } from './flags.ts';
 
 /** Adds the commands `muster cluster evacuate`, `restore`, `upgrade`, `shutdown` and `balance`. */
 export function addMaintenanceCommands(cluster: Command): void {
@@ -11,11 +11,11 @@ export function addMaintenanceCommands(cluster: Command): void {
       'for all instances: auto, migrate, refresh-migrate, live-migrate, stop, stateful-stop or force-stop',
     )
     .option('--force', 'evacuate even if the database has no quorum without the member')
-    .action(doesInCluster(async () => (await load()).evacuateMember, longestMs));
+    .action(lazyClusterAction(async () => (await load()).evacuateMember, longestMs));
   addSharedFlags(cluster.command('restore <member>'))
     .description('put a member back into service, and move its instances back')
     .addOption(new Option('--action <mode>', 'do not move instances back').choices(['skip']))
-    .action(doesInCluster(async () => (await load()).restoreMember, longestMs));
+    .action(lazyClusterAction(async () => (await load()).restoreMember, longestMs));
   cluster
     .command('upgrade')
     .description(
@@ -31,7 +31,7 @@ export function addMaintenanceCommands(cluster: Command): void {
     )
     .option('-y, --yes', 'do not ask for confirmation')
     .addOption(noWaitOption())
-    .action(doesInCluster(async () => (await import('../cluster/upgrade.ts')).upgradeCluster, longestMs));
+    .action(lazyClusterAction(async () => (await import('../cluster/upgrade.ts')).upgradeCluster, longestMs));
   cluster
     .command('shutdown')
     .description('stop all instances in order, and then Ceph, so that all hosts can be powered off')
@@ -43,11 +43,13 @@ export function addMaintenanceCommands(cluster: Command): void {
     .addOption(new Option('--cancel', 'end a shutdown, and start the instances again').conflicts('killAfter'))
     .option('-y, --yes', 'do not ask for confirmation')
     .addOption(noWaitOption())
-    .action(doesInCluster(async () => (await import('../cluster/shutdown.ts')).shutDownCluster, longestMs));
+    .action(
+      lazyClusterAction(async () => (await import('../cluster/shutdown.ts')).shutDownCluster, longestMs),
+    );
   cluster
     .command('balance')
     .description('show what the next round of rebalancing would move')
-    .action(doesInCluster(async () => (await load()).printBalance));
+    .action(lazyClusterAction(async () => (await load()).printBalance));
 }
 
 function addSharedFlags(command: Command): Command {

@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import { does, doesInCluster } from './flags.ts';
+import { lazyAction, lazyClusterAction } from './flags.ts';
 
 const settingsHelp = `
 Member keys: scheduler.instance, description, failure_domain, cluster.https_address, core.https_address, user.*
@@ -25,7 +25,10 @@ export function addMemberSettingCommands(cluster: Command): void {
     .command('edit [member]')
     .description("edit a member's settings in an editor; without a name, the cluster's")
     .action(
-      doesInCluster(async () => (await import('../shared/forms/edit-settings.ts')).editSettings, editingMs),
+      lazyClusterAction(
+        async () => (await import('../shared/forms/edit-settings.ts')).editSettings,
+        editingMs,
+      ),
     );
   cluster
     .command('get <member> [key]')
@@ -33,17 +36,17 @@ export function addMemberSettingCommands(cluster: Command): void {
       "print a member's settings, or one setting of a member or the cluster: muster cluster get cluster.max_voters",
     )
     .addHelpText('after', settingsHelp)
-    .action(doesInCluster(async () => (await load()).printSetting));
+    .action(lazyClusterAction(async () => (await load()).printSetting));
   cluster
     .command('set <member> [settings...]')
     .description('change settings of a member, or of the cluster: muster cluster set n1 user.rack=7')
     .addHelpText('after', settingsHelp)
-    .action(does(async () => (await load()).changeSettings));
+    .action(lazyAction(async () => (await load()).changeSettings));
   cluster
     .command('unset <member> [key]')
     .description('reset a setting to its default')
     .addHelpText('after', settingsHelp)
-    .action(does(async () => (await load()).unsetSetting));
+    .action(lazyAction(async () => (await load()).unsetSetting));
   addGrantCommand(cluster);
   addRoleCommands(cluster);
   addFailureDomainCommands(cluster);
@@ -57,7 +60,7 @@ function addGrantCommand(cluster: Command): void {
     )
     .option('--network', 'the target is a network, or * for all')
     .addHelpText('after', grantHelp)
-    .action(doesInCluster(async () => (await import('../cluster/grant-host-access.ts')).grantHostAccess));
+    .action(lazyClusterAction(async () => (await import('../cluster/grant-host-access.ts')).grantHostAccess));
 }
 
 function addRoleCommands(cluster: Command): void {
@@ -66,11 +69,11 @@ function addRoleCommands(cluster: Command): void {
   role
     .command('add <member> <roles>')
     .description('add roles, separated by commas: control-plane, ovn-chassis, event-hub')
-    .action(doesInCluster(async () => (await load()).addRoles));
+    .action(lazyClusterAction(async () => (await load()).addRoles));
   role
     .command('remove <member> <roles>')
     .description('remove roles, separated by commas')
-    .action(doesInCluster(async () => (await load()).removeRoles));
+    .action(lazyClusterAction(async () => (await load()).removeRoles));
 }
 
 function addFailureDomainCommands(cluster: Command): void {
@@ -78,13 +81,13 @@ function addFailureDomainCommands(cluster: Command): void {
   domain
     .command('get <member>')
     .description('print it')
-    .action(doesInCluster(async () => (await load()).printFailureDomain));
+    .action(lazyClusterAction(async () => (await load()).printFailureDomain));
   domain
     .command('set <member> <domain>')
     .description('change it')
-    .action(does(async () => (await load()).setFailureDomain));
+    .action(lazyAction(async () => (await load()).setFailureDomain));
   domain
     .command('unset <member>')
     .description('reset it to "default"')
-    .action(does(async () => (await load()).unsetFailureDomain));
+    .action(lazyAction(async () => (await load()).unsetFailureDomain));
 }

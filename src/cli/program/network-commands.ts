@@ -1,6 +1,6 @@
 import type { Command } from 'commander';
 import { instanceCommandMs } from '../instance/shared/wait-for-instance.ts';
-import { addList, addNamespaced, doesInCluster, longestMs } from './flags.ts';
+import { addList, addNamespaced, lazyClusterAction, longestMs } from './flags.ts';
 import { addPolicyCommands } from './network-policy-commands.ts';
 import { takesInput } from './input-hooks.ts';
 
@@ -17,55 +17,55 @@ export function addNetworkCommands(program: Command): void {
     .command('network')
     .description('manage networks and network policies')
     .addHelpText('after', examples);
-  addList(network, 'list the networks').action(doesInCluster(async () => (await load()).listNetworks));
+  addList(network, 'list the networks').action(lazyClusterAction(async () => (await load()).listNetworks));
   network
     .command('show <network>')
     .description('print a network as YAML')
-    .action(doesInCluster(async () => (await load()).showNetwork));
+    .action(lazyClusterAction(async () => (await load()).showNetwork));
   network
     .command('info <network>')
     .description("show a network's state and traffic counters on each member")
-    .action(doesInCluster(async () => (await loadState()).printNetwork));
+    .action(lazyClusterAction(async () => (await loadState()).printNetwork));
   network
     .command('list-leases <network>')
     .description('list the assigned addresses')
-    .action(doesInCluster(async () => (await loadState()).listLeases));
+    .action(lazyClusterAction(async () => (await loadState()).listLeases));
   takesInput('Network', network.command('create <name> [settings...]'))
     .description('create a network on every member; with bridge.mode=vxlan it spans them')
     .option('-t, --type <type>', 'network type, such as ovn or macvlan (default: "bridge")')
     .option('--target <member>', 'the member, for member-specific settings')
-    .action(doesInCluster(async () => (await load()).createNetwork, instanceCommandMs));
+    .action(lazyClusterAction(async () => (await load()).createNetwork, instanceCommandMs));
   network
     .command('edit <network>')
     .description('edit a network in an editor, or from standard input')
     .option('--target <member>', "the member, for member-specific keys in LXD's form")
-    .action(doesInCluster(async () => (await load()).editNetwork, longestMs));
+    .action(lazyClusterAction(async () => (await load()).editNetwork, longestMs));
   network
     .command('get <network> <key>')
     .description('print a setting, or nothing if it has its default')
     .option('--target <member>', 'the member, for a member-specific setting')
-    .action(doesInCluster(async () => (await load()).printSetting));
+    .action(lazyClusterAction(async () => (await load()).printSetting));
   network
     .command('set <network> <settings...>')
     .description('change a network, even while it is in use: KEY=VALUE')
     .option('--target <member>', 'the member, for member-specific settings')
-    .action(doesInCluster(async () => (await load()).setNetwork, instanceCommandMs));
+    .action(lazyClusterAction(async () => (await load()).setNetwork, instanceCommandMs));
   network
     .command('unset <network> <key>')
     .description('reset a setting to its default')
     .option('--target <member>', 'the member, for a member-specific setting')
-    .action(doesInCluster(async () => (await load()).unsetNetwork, instanceCommandMs));
+    .action(lazyClusterAction(async () => (await load()).unsetNetwork, instanceCommandMs));
   addNamespaced(
     network,
     'attach <network> <instance> [device]',
     'add a NIC to an instance, even while it runs',
-  ).action(doesInCluster(async () => (await load()).attachNetwork));
+  ).action(lazyClusterAction(async () => (await load()).attachNetwork));
   addNamespaced(network, 'detach <network> <instance> [device]', 'remove a NIC from an instance').action(
-    doesInCluster(async () => (await load()).detachNetwork),
+    lazyClusterAction(async () => (await load()).detachNetwork),
   );
   network
     .command('delete <network>')
     .description('delete an unused network')
-    .action(doesInCluster(async () => (await load()).deleteNetwork));
+    .action(lazyClusterAction(async () => (await load()).deleteNetwork));
   addPolicyCommands(network);
 }

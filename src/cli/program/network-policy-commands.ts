@@ -1,5 +1,12 @@
 import type { Command } from 'commander';
-import { addNamespaced, doesInCluster, formatOption, listOption, longestMs, outputOption } from './flags.ts';
+import {
+  addNamespaced,
+  lazyClusterAction,
+  formatOption,
+  listOption,
+  longestMs,
+  outputOption,
+} from './flags.ts';
 import { takesInput } from './input-hooks.ts';
 
 const load = () => import('../network/policies.ts');
@@ -17,12 +24,12 @@ export function addPolicyCommands(network: Command): void {
   takesInput(
     'NetworkAddressSet',
     addNamespaced(set, 'create <name> [addresses...]', 'create an address set'),
-  ).action(doesInCluster(async () => (await load()).createAddressSet));
+  ).action(lazyClusterAction(async () => (await load()).createAddressSet));
   addNamespaced(set, 'add <name> <addresses...>', 'add addresses or subnets').action(
-    doesInCluster(async () => (await load()).addAddresses),
+    lazyClusterAction(async () => (await load()).addAddresses),
   );
   addNamespaced(set, 'remove <name> <addresses...>', 'remove entries').action(
-    doesInCluster(async () => (await load()).removeAddresses),
+    lazyClusterAction(async () => (await load()).removeAddresses),
   );
   const forward = addKind(
     network,
@@ -38,7 +45,7 @@ export function addPolicyCommands(network: Command): void {
     ),
   )
     .addOption(listOption('-p, --port <port>', 'forward only this port: 443, 443:8443, 8000-8010 or 53/udp'))
-    .action(doesInCluster(async () => (await load()).createForward));
+    .action(lazyClusterAction(async () => (await load()).createForward));
   addNamespaced(
     network,
     'trace <from> <to> [port]',
@@ -49,7 +56,7 @@ export function addPolicyCommands(network: Command): void {
       'after',
       '\n  muster network trace web db 5432\n  muster network trace shop/web 192.0.2.53 53/udp',
     )
-    .action(doesInCluster(async () => (await import('../network/trace.ts')).traceNetwork));
+    .action(lazyClusterAction(async () => (await import('../network/trace.ts')).traceNetwork));
 }
 
 function addAclCommands(acl: Command): void {
@@ -63,30 +70,30 @@ function addAclCommands(acl: Command): void {
       'action for ingress that matches no rule; default reject, if there are rules',
     )
     .option('--egress <action>', 'action for egress that matches no rule; default reject, if there are rules')
-    .action(doesInCluster(async () => (await load()).createAcl));
+    .action(lazyClusterAction(async () => (await load()).createAcl));
   const rule = acl.command('rule').description('change the rules of an ACL; the first match wins');
   addNamespaced(rule, 'add <acl> <direction> <settings...>', 'add a rule for ingress or egress: KEY=VALUE')
     .option('--position <number>', 'position, counted from 1; default: last')
     .addHelpText('after', ruleHelp)
-    .action(doesInCluster(async () => (await load()).addRule));
+    .action(lazyClusterAction(async () => (await load()).addRule));
   addNamespaced(rule, 'remove <acl> <direction> <position>', 'remove a rule, counted from 1').action(
-    doesInCluster(async () => (await load()).removeRule),
+    lazyClusterAction(async () => (await load()).removeRule),
   );
 }
 
 function addKind(network: Command, word: 'acl' | 'address-set' | 'forward', description: string): Command {
   const kind = network.command(word).description(description);
-  const does = (verb: 'delete' | 'list' | 'show') =>
-    doesInCluster(async () => (await load()).kinds[word][verb]);
+  const lazyAction = (verb: 'delete' | 'list' | 'show') =>
+    lazyClusterAction(async () => (await load()).kinds[word][verb]);
   addNamespaced(kind, 'list', 'list them in the namespace')
     .alias('ls')
     .addOption(outputOption())
     .addOption(formatOption())
-    .action(does('list'));
-  addNamespaced(kind, 'show <name>', 'print one as YAML').action(does('show'));
+    .action(lazyAction('list'));
+  addNamespaced(kind, 'show <name>', 'print one as YAML').action(lazyAction('show'));
   addNamespaced(kind, 'edit <name>', 'edit one in an editor, or from standard input').action(
-    doesInCluster(async () => (await load()).kinds[word].edit, longestMs),
+    lazyClusterAction(async () => (await load()).kinds[word].edit, longestMs),
   );
-  addNamespaced(kind, 'delete <name>', 'delete one').action(does('delete'));
+  addNamespaced(kind, 'delete <name>', 'delete one').action(lazyAction('delete'));
   return kind;
 }

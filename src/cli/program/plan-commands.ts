@@ -1,6 +1,6 @@
 import { Option, type Command } from 'commander';
 import { planLevels } from '../../api/plan.ts';
-import { addNamespaced, doesInCluster, listOption } from './flags.ts';
+import { addNamespaced, lazyClusterAction, listOption } from './flags.ts';
 
 // The timeout allows for the server's deadline of a minute, and for reading the files before that.
 const planMs = 120_000;
@@ -30,5 +30,5 @@ export function addPlanCommand(program: Command): void {
       new Option('-o, --output <form>', 'output format').choices(['table', 'json', 'yaml']).default('table'),
     )
     .addHelpText('after', exitCodes)
-    .action(doesInCluster(async () => (await import('../plan.ts')).printPlan, planMs));
+    .action(lazyClusterAction(async () => (await import('../plan.ts')).printPlan, planMs));
 }

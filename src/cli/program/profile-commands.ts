@@ -2,7 +2,7 @@ import type { Command } from 'commander';
 import { addDeviceCommands } from './device-commands.ts';
 import {
   addNamespaced,
-  doesInCluster,
+  lazyClusterAction,
   doesWithConfigured,
   formatOption,
   longestMs,
@@ -22,25 +22,25 @@ export function addProfileCommands(program: Command): void {
     .alias('ls')
     .addOption(outputOption())
     .addOption(formatOption())
-    .action(doesInCluster(async () => (await load()).listProfiles));
+    .action(lazyClusterAction(async () => (await load()).listProfiles));
   add('show <profile>', 'print a profile').action(
     doesWithConfigured('profile', async () => (await load()).showProfile),
   );
   takesInput(
     'Profile',
     add('create <name> [settings...]', 'create a profile: muster profile create small limits.memory=256MiB'),
-  ).action(doesInCluster(async () => (await load()).createProfile));
+  ).action(lazyClusterAction(async () => (await load()).createProfile));
   add('copy <profile> <name>', 'copy a profile').action(
-    doesInCluster(async () => (await load()).copyProfile),
+    lazyClusterAction(async () => (await load()).copyProfile),
   );
   add('rename <profile> <name>', 'rename a profile, and update the instances that use it').action(
-    doesInCluster(async () => (await import('../profile/rename.ts')).renameProfile),
+    lazyClusterAction(async () => (await import('../profile/rename.ts')).renameProfile),
   );
   add('delete <profile>', 'delete an unused profile')
     .alias('rm')
-    .action(doesInCluster(async () => (await load()).deleteProfile));
+    .action(lazyClusterAction(async () => (await load()).deleteProfile));
   add('edit <profile>', 'edit a profile in an editor, or from standard input').action(
-    doesInCluster(async () => (await import('../shared/forms/edit-settings.ts')).editProfile, longestMs),
+    lazyClusterAction(async () => (await import('../shared/forms/edit-settings.ts')).editProfile, longestMs),
   );
   add('get <profile> <key>', 'print a setting').action(
     doesWithConfigured('profile', async () => (await load()).printProfileKey),
@@ -54,12 +54,12 @@ export function addProfileCommands(program: Command): void {
   add(
     'add <instance> <profile>',
     "add a profile to an instance; it overrides the instance's other profiles",
-  ).action(doesInCluster(async () => (await load()).addProfile));
+  ).action(lazyClusterAction(async () => (await load()).addProfile));
   add('remove <instance> <profile>', 'remove a profile from an instance').action(
-    doesInCluster(async () => (await load()).removeProfile),
+    lazyClusterAction(async () => (await load()).removeProfile),
   );
   add('assign <instance> <profiles>', 'set all profiles of an instance, in order: default,small').action(
-    doesInCluster(async () => (await load()).assignProfiles),
+    lazyClusterAction(async () => (await load()).assignProfiles),
   );
   addDeviceCommands(profile, 'profile');
 }

@@ -1,6 +1,6 @@
 import { type Command, Option } from 'commander';
 import { instanceCommandMs } from '../instance/shared/wait-for-instance.ts';
-import { addList, doesInCluster, noWaitOption } from './flags.ts';
+import { addList, lazyClusterAction, noWaitOption } from './flags.ts';
 import { addReplicaModeCommands } from './replication-commands.ts';
 import { takesInput } from './input-hooks.ts';
 
@@ -8,21 +8,21 @@ import { takesInput } from './input-hooks.ts';
 export function addProjectCommands(program: Command): void {
   const load = () => import('../project.ts');
   const project = program.command('project').description('manage namespaces, which LXD calls projects');
-  addList(project, 'list the namespaces').action(doesInCluster(async () => (await load()).listProjects));
+  addList(project, 'list the namespaces').action(lazyClusterAction(async () => (await load()).listProjects));
   takesInput(
     'Namespace',
     project.command('create <name>'),
     'Standard input can hold the project as "lxc project show" prints it.',
   )
     .description('create a namespace with its own profile "default"')
-    .action(doesInCluster(async () => (await load()).createProject));
+    .action(lazyClusterAction(async () => (await load()).createProject));
   project
     .command('delete <namespace>')
     .alias('rm')
     .description('delete a namespace that has no instances or volumes, with everything else in it')
     .option('-f, --force', 'also delete its instances and volumes, with their data')
     .addOption(noWaitOption())
-    .action(doesInCluster(async () => (await load()).deleteProject, instanceCommandMs));
+    .action(lazyClusterAction(async () => (await load()).deleteProject, instanceCommandMs));
   addReplicaModeCommands(project);
 }
 

@@ -1,7 +1,7 @@
 import type { Command } from 'commander';
 import {
   addNamespaced,
-  doesInCluster,
+  lazyClusterAction,
   formatOption,
   longestMs,
   noWaitOption,
@@ -22,37 +22,40 @@ export function addReplicatorCommands(program: Command): void {
     ),
   )
     .option('-d, --description <text>', 'a description')
-    .action(doesInCluster(async () => (await load()).createReplicator));
+    .action(lazyClusterAction(async () => (await load()).createReplicator));
   add('list', 'list the replicators and their lag')
     .alias('ls')
     .addOption(outputOption())
     .addOption(formatOption())
-    .action(doesInCluster(async () => (await load()).listReplicators));
+    .action(lazyClusterAction(async () => (await load()).listReplicators));
   add('show <replicator>', 'show the details of a replicator')
     .addOption(outputOption('yaml'))
-    .action(doesInCluster(async () => (await load()).showReplicator));
+    .action(lazyClusterAction(async () => (await load()).showReplicator));
   add('info <replicator>', 'show its last run, and the age of each copy').action(
-    doesInCluster(async () => (await load()).printReplicatorInfo),
+    lazyClusterAction(async () => (await load()).printReplicatorInfo),
   );
   add('edit <replicator>', 'edit it in an editor, or from standard input').action(
-    doesInCluster(async () => (await import('../shared/forms/edit-settings.ts')).editReplicator, longestMs),
+    lazyClusterAction(
+      async () => (await import('../shared/forms/edit-settings.ts')).editReplicator,
+      longestMs,
+    ),
   );
   add('get <replicator> <key>', 'print a key').action(
-    doesInCluster(async () => (await load()).getReplicatorKey),
+    lazyClusterAction(async () => (await load()).getReplicatorKey),
   );
   add('set <replicator> <key=value...>', 'set keys').action(
-    doesInCluster(async () => (await load()).setReplicatorKeys),
+    lazyClusterAction(async () => (await load()).setReplicatorKeys),
   );
   add('unset <replicator> <key>', 'unset a key').action(
-    doesInCluster(async () => (await load()).unsetReplicatorKey),
+    lazyClusterAction(async () => (await load()).unsetReplicatorKey),
   );
   add('delete <replicator>', 'delete a replicator, and keep the copies')
     .alias('rm')
-    .action(doesInCluster(async () => (await load()).deleteReplicator));
+    .action(lazyClusterAction(async () => (await load()).deleteReplicator));
   add('run <replicator>', 'replicate everything now')
     .option('--restore', 'copy in reverse, into this namespace, which must be a standby')
     .addOption(noWaitOption())
-    .action(doesInCluster(async () => (await load()).runReplicator, longestMs));
+    .action(lazyClusterAction(async () => (await load()).runReplicator, longestMs));
 }
 
 /** Adds the commands that correspond to `lxc project promote-replica` and its related commands. */
@@ -67,16 +70,16 @@ export function addReplicaModeCommands(project: Command): void {
       'linked cluster that may fence this cluster and take over; can also be set on a leader',
     )
     .option('--no-heir', "remove the leader's failover target (heir)")
-    .action(doesInCluster(async () => (await load()).promoteReplica));
+    .action(lazyClusterAction(async () => (await load()).promoteReplica));
   project
     .command('demote-replica <namespace>')
     .description('demote a namespace to standby, which stops its instances and accepts replicas')
     .option('--from <link>', 'the cluster to accept replicas from; it is remembered')
     .option('--force', 'proceed even if no source cluster is set')
-    .action(doesInCluster(async () => (await load()).demoteReplica));
+    .action(lazyClusterAction(async () => (await load()).demoteReplica));
   project
     .command('clear-replica <namespace>')
     .description('turn a leader or standby back into an ordinary namespace')
     .option('--force', 'proceed even if replica instances would start')
-    .action(doesInCluster(async () => (await load()).clearReplica));
+    .action(lazyClusterAction(async () => (await load()).clearReplica));
 }

@@ -1,5 +1,5 @@
 import { Option, type Command } from 'commander';
-import { addNamespaced, doesInCluster, longestMs, readNumber } from './flags.ts';
+import { addNamespaced, lazyClusterAction, longestMs, readNumber } from './flags.ts';
 
 const load = () => import('../rollout.ts');
 
@@ -20,24 +20,28 @@ export function addRolloutCommands(program: Command): void {
       'after',
       '\nExit code: 0 complete, 1 failed or stalled, 3 paused, or still in progress after the wait.',
     )
-    .action(doesInCluster(async () => (await load()).showStatus, longestMs));
+    .action(lazyClusterAction(async () => (await load()).showStatus, longestMs));
   add('history', 'list the revisions of the template')
     .option('--revision <number>', 'print the template of this revision', readNumber(1, 1e9))
     .addOption(outputOption())
-    .action(doesInCluster(async () => (await load()).showHistory));
+    .action(lazyClusterAction(async () => (await load()).showHistory));
   add('undo', 'roll out a former template; under Replace, this erases the root disks')
     .option(
       '--to-revision <number>',
       'default: the last one that was completely rolled out before this one',
       readNumber(1, 1e9),
     )
-    .action(doesInCluster(async () => (await load()).undoRollout));
+    .action(lazyClusterAction(async () => (await load()).undoRollout));
   add('restart', 'restart the running instances in turn, and keep their disks').action(
-    doesInCluster(async () => (await load()).restartReplicas),
+    lazyClusterAction(async () => (await load()).restartReplicas),
   );
-  add('pause', 'hold rollouts and restarts').action(doesInCluster(async () => (await load()).pauseRollout));
-  add('resume', 'continue a paused rollout').action(doesInCluster(async () => (await load()).resumeRollout));
+  add('pause', 'hold rollouts and restarts').action(
+    lazyClusterAction(async () => (await load()).pauseRollout),
+  );
+  add('resume', 'continue a paused rollout').action(
+    lazyClusterAction(async () => (await load()).resumeRollout),
+  );
   add('retry', 'try a failed in-place rollout again').action(
-    doesInCluster(async () => (await load()).retryRollout),
+    lazyClusterAction(async () => (await load()).retryRollout),
   );
 }

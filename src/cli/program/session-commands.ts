@@ -1,5 +1,5 @@
 import { type Command, Option } from 'commander';
-import { does, doesInCluster, listOption, longestMs, namespaceOption } from './flags.ts';
+import { lazyAction, lazyClusterAction, listOption, longestMs, namespaceOption } from './flags.ts';
 
 /** Commands that run programs inside instances, on any member. */
 export function addSessionCommands(program: Command): void {
@@ -7,10 +7,10 @@ export function addSessionCommands(program: Command): void {
   addExecFlags(program.command('exec <instance> <command...>'))
     .description('run a command in an instance')
     .addHelpText('after', '\nWrite -- before a command that has flags of its own: muster exec web -- ls -l')
-    .action(does(async () => (await load()).runInInstance));
+    .action(lazyAction(async () => (await load()).runInInstance));
   addExecFlags(program.command('shell <instance>'))
     .description('open a login shell in an instance, as root or --user')
-    .action(does(async () => (await load()).openShell));
+    .action(lazyAction(async () => (await load()).openShell));
   program
     .command('log <instance>')
     .alias('logs')
@@ -19,13 +19,13 @@ export function addSessionCommands(program: Command): void {
     .option('--lines <count>', 'print at most this many of the last lines')
     .option('--probes', 'print the output of its last failed readiness and liveness commands instead')
     .addOption(namespaceOption())
-    .action(doesInCluster(async () => (await import('../instance/log.ts')).printLog, longestMs));
+    .action(lazyClusterAction(async () => (await import('../instance/log.ts')).printLog, longestMs));
   program
     .command('console <instance>')
     .description("attach to an instance's console; Ctrl-A q detaches")
     .option('--vga', "serve a virtual machine's screen to a VNC viewer on this host")
     .addOption(namespaceOption())
-    .action(does(async () => (await load()).openConsole));
+    .action(lazyAction(async () => (await load()).openConsole));
 }
 
 function addExecFlags(command: Command): Command {

@@ -2,7 +2,7 @@ import { type Command, Option } from 'commander';
 import { instanceCommandMs } from '../instance/shared/wait-for-instance.ts';
 import {
   addNamespaced,
-  doesInCluster,
+  lazyClusterAction,
   listOption,
   longestMs,
   namespaceOption,
@@ -21,7 +21,7 @@ export function addSnapshotCommands(program: Command): void {
       new Option('--with-volumes', 'include its writable volumes, at the same instant').conflicts('stateful'),
     )
     .addOption(namespaceOption())
-    .action(doesInCluster(async () => (await load()).takeSnapshot, instanceCommandMs));
+    .action(lazyClusterAction(async () => (await load()).takeSnapshot, instanceCommandMs));
   addNamespaced(
     program,
     'restore <instance> <snapshot>',
@@ -29,7 +29,7 @@ export function addSnapshotCommands(program: Command): void {
   )
     .option('--with-settings', 'also restore the settings that the instance had then')
     .option('--without-volumes', 'restore only the root disk, although the snapshot has volumes')
-    .action(doesInCluster(async () => (await load()).restoreSnapshot, instanceCommandMs));
+    .action(lazyClusterAction(async () => (await load()).restoreSnapshot, instanceCommandMs));
   program
     .command('publish <instance>')
     .description(
@@ -38,14 +38,14 @@ export function addSnapshotCommands(program: Command): void {
     .option('--alias <name>', "name of the image; default: the instance's name")
     .option('--reuse', 'replace the content of an image that has this name')
     .addOption(namespaceOption())
-    .action(doesInCluster(async () => (await load()).publishInstance, longestMs));
+    .action(lazyClusterAction(async () => (await load()).publishInstance, longestMs));
   program
     .command('export <instance> [file]')
     .description('export an instance with its snapshots to a file, even while it runs')
     .option('--instance-only', 'omit its snapshots')
     .option('--with-volumes', 'include its writable volumes, without their snapshots')
     .addOption(namespaceOption())
-    .action(doesInCluster(async () => (await import('../export.ts')).exportInstance, longestMs));
+    .action(lazyClusterAction(async () => (await import('../export.ts')).exportInstance, longestMs));
   program
     .command('import <file> [name]')
     .description(
@@ -61,5 +61,7 @@ export function addSnapshotCommands(program: Command): void {
     .option('--dry-run', 'print the instance as YAML, and create nothing')
     .addOption(noSizeOption())
     .addOption(namespaceOption())
-    .action(doesInCluster(async () => (await import('../import/import.ts')).importAnyInstance, longestMs));
+    .action(
+      lazyClusterAction(async () => (await import('../import/import.ts')).importAnyInstance, longestMs),
+    );
 }

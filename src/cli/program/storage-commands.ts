@@ -4,7 +4,7 @@ import { UsageError } from '../../base/usage-error.ts';
 import {
   addList,
   addNamespaced,
-  doesInCluster,
+  lazyClusterAction,
   formatOption,
   longestMs,
   namespaceOption,
@@ -29,31 +29,31 @@ export function addStorageCommands(program: Command): void {
     .command('storage')
     .description('manage storage pools and volumes')
     .addHelpText('after', examples);
-  addList(storage, 'list the pools').action(doesInCluster(async () => (await load()).listPools));
+  addList(storage, 'list the pools').action(lazyClusterAction(async () => (await load()).listPools));
   storage
     .command('info <pool>')
     .description("show a pool's state and usage on each member")
-    .action(doesInCluster(async () => (await load()).printPool));
+    .action(lazyClusterAction(async () => (await load()).printPool));
   storage
     .command('show <pool>')
     .description('print a pool as YAML')
-    .action(doesInCluster(async () => (await load()).showPool));
+    .action(lazyClusterAction(async () => (await load()).showPool));
   storage
     .command('edit <pool>')
     .description('edit a pool in an editor, or from standard input')
-    .action(doesInCluster(async () => (await load()).editPool, longestMs));
+    .action(lazyClusterAction(async () => (await load()).editPool, longestMs));
   takesInput('StoragePool', storage.command('create <pool> <driver> [settings...]'))
     .description('create a pool on every member, with the driver dir, btrfs, lvm, zfs, ceph, cephfs or nfs')
     .option('--target <member>', 'the member that source=... applies to')
-    .action(doesInCluster(async () => (await load()).createPool, instanceCommandMs));
+    .action(lazyClusterAction(async () => (await load()).createPool, instanceCommandMs));
   storage
     .command('set <pool> <settings...>')
     .description('change a pool; size=100GiB grows a loop file')
-    .action(doesInCluster(async () => (await load()).changePool));
+    .action(lazyClusterAction(async () => (await load()).changePool));
   storage
     .command('delete <pool>')
     .description('delete an unused pool')
-    .action(doesInCluster(async () => (await load()).deletePool));
+    .action(lazyClusterAction(async () => (await load()).deletePool));
   storage
     .command('bucket [words...]', { hidden: true })
     .description('not supported')
@@ -76,13 +76,13 @@ function addVolumeCommands(parent: Command): void {
     .alias('ls')
     .addOption(outputOption())
     .addOption(formatOption())
-    .action(doesInCluster(async () => (await load()).listVolumes));
+    .action(lazyClusterAction(async () => (await load()).listVolumes));
   volume
     .command('info <pool> <volume>')
     .description("show a volume's state, users and snapshots")
     .addOption(whoseOption())
     .addOption(namespaceOption())
-    .action(doesInCluster(async () => (await load()).printVolume));
+    .action(lazyClusterAction(async () => (await load()).printVolume));
   addVolumeFormCommands(volume);
   takesInput('StorageVolume', volume.command('create <pool> <volume> [settings...]'))
     .description('create a volume, for example with size=20GiB')
@@ -94,36 +94,36 @@ function addVolumeCommands(parent: Command): void {
     )
     .option('--target <member>', 'the target member; default: that of the first instance that uses it')
     .addOption(namespaceOption())
-    .action(doesInCluster(async () => (await load()).createVolume, instanceCommandMs));
+    .action(lazyClusterAction(async () => (await load()).createVolume, instanceCommandMs));
   volume
     .command('set <pool> <volume> <settings...>')
     .description('change a volume, even while it is in use: size=30GiB, snapshots.schedule=@daily')
     .addOption(whoseOption())
     .addOption(namespaceOption())
-    .action(doesInCluster(async () => (await load()).changeVolume, instanceCommandMs));
+    .action(lazyClusterAction(async () => (await load()).changeVolume, instanceCommandMs));
   volume
     .command('unset <pool> <volume> <key>')
     .description('unset a setting, such as its size')
     .addOption(whoseOption())
     .addOption(namespaceOption())
-    .action(doesInCluster(async () => (await load()).unsetVolumeKey, instanceCommandMs));
+    .action(lazyClusterAction(async () => (await load()).unsetVolumeKey, instanceCommandMs));
   volume
     .command('delete <pool> <volume>')
     .description('delete an unused volume, or its snapshot: VOLUME/SNAPSHOT')
     .option('--purge', 'erase it at once, instead of keeping it in the trash')
     .addOption(whoseOption())
     .addOption(namespaceOption())
-    .action(doesInCluster(async () => (await load()).deleteVolume));
+    .action(lazyClusterAction(async () => (await load()).deleteVolume));
   addNamespaced(
     volume,
     'attach <pool> <volume> <instance> [place...]',
     'attach a volume to an instance, even while it runs: [DEVICE] PATH, or [DEVICE] for a block or iso volume',
-  ).action(doesInCluster(async () => (await load()).attachVolume));
+  ).action(lazyClusterAction(async () => (await load()).attachVolume));
   addNamespaced(
     volume,
     'detach <pool> <volume> <instance> [device]',
     'detach a volume from an instance',
-  ).action(doesInCluster(async () => (await load()).detachVolume));
+  ).action(lazyClusterAction(async () => (await load()).detachVolume));
   addVolumeSnapshotCommands(volume);
   addVolumeCopyCommands(volume);
 }
@@ -132,10 +132,10 @@ function addVolumeFormCommands(volume: Command): void {
   const load = () => import('../volume/volumes.ts');
   addNamespaced(volume, 'show <pool> <volume>', 'print a volume as YAML')
     .addOption(whoseOption())
-    .action(doesInCluster(async () => (await load()).showVolume));
+    .action(lazyClusterAction(async () => (await load()).showVolume));
   addNamespaced(volume, 'edit <pool> <volume>', 'edit a volume in an editor, or from standard input')
     .addOption(whoseOption())
-    .action(doesInCluster(async () => (await load()).editVolume, longestMs));
+    .action(lazyClusterAction(async () => (await load()).editVolume, longestMs));
 }
 
 function addVolumeSnapshotCommands(volume: Command): void {
@@ -146,13 +146,13 @@ function addVolumeSnapshotCommands(volume: Command): void {
     .option('--expiry <duration>', 'how long to keep it, such as 7d; default: forever')
     .addOption(whoseOption())
     .addOption(namespaceOption())
-    .action(doesInCluster(async () => (await load()).snapshotVolume, instanceCommandMs));
+    .action(lazyClusterAction(async () => (await load()).snapshotVolume, instanceCommandMs));
   volume
     .command('restore <pool> <volume> <snapshot>')
     .description('restore a volume from a snapshot; the instances that use it must be stopped')
     .addOption(whoseOption())
     .addOption(namespaceOption())
-    .action(doesInCluster(async () => (await load()).restoreVolume, instanceCommandMs));
+    .action(lazyClusterAction(async () => (await load()).restoreVolume, instanceCommandMs));
 }
 
 function addVolumeCopyCommands(volume: Command): void {
@@ -169,7 +169,7 @@ function addVolumeCopyCommands(volume: Command): void {
     .option('--destination-target <member>', 'the target member; default: the same member')
     .addOption(noSizeOption())
     .addOption(namespaceOption())
-    .action(doesInCluster(async () => (await load()).copyVolume, longestMs));
+    .action(lazyClusterAction(async () => (await load()).copyVolume, longestMs));
   volume
     .command('move <source> <target>')
     .alias('mv')
@@ -180,14 +180,14 @@ function addVolumeCopyCommands(volume: Command): void {
     .addOption(whoseOption())
     .addOption(targetProjectOption())
     .addOption(namespaceOption())
-    .action(doesInCluster(async () => (await import('../volume/move.ts')).moveVolume, longestMs));
+    .action(lazyClusterAction(async () => (await import('../volume/move.ts')).moveVolume, longestMs));
   volume
     .command('export <pool> <volume> [file]')
     .description('export a volume with its snapshots to a file, even while it is in use')
     .option('--volume-only', 'omit its snapshots')
     .addOption(whoseOption())
     .addOption(namespaceOption())
-    .action(doesInCluster(async () => (await import('../export.ts')).exportVolume, longestMs));
+    .action(lazyClusterAction(async () => (await import('../export.ts')).exportVolume, longestMs));
   volume
     .command('import <pool> <file> [name]')
     .description('import a volume from a Muster, LXD or Incus export, a tarball or an ISO image')
@@ -201,7 +201,7 @@ function addVolumeCopyCommands(volume: Command): void {
     .option('--dry-run', 'print the volume as YAML, and create nothing')
     .addOption(noSizeOption())
     .addOption(namespaceOption())
-    .action(doesInCluster(async () => (await import('../import/import.ts')).importAnyVolume, longestMs));
+    .action(lazyClusterAction(async () => (await import('../import/import.ts')).importAnyVolume, longestMs));
 }
 
 function whoseOption(): Option {

@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import { doesInCluster, longestMs } from './flags.ts';
+import { lazyClusterAction, longestMs } from './flags.ts';
 
 /** `muster stray …`: instances and volumes that exist on a host, but that the cluster does not know there. */
 export function addStrayCommands(program: Command): void {
@@ -11,7 +11,7 @@ export function addStrayCommands(program: Command): void {
     .command('list')
     .alias('ls')
     .description('list them')
-    .action(doesInCluster(async () => (await load()).listStrays));
+    .action(lazyClusterAction(async () => (await load()).listStrays));
   stray
     .command('adopt [strays...]')
     .description(
@@ -19,11 +19,11 @@ export function addStrayCommands(program: Command): void {
     )
     .option('--member <name>', 'only strays on this member, if several have a copy')
     .option('--all', 'all strays that have no instance in the cluster')
-    .action(doesInCluster(async () => (await load()).adoptStrays, longestMs));
+    .action(lazyClusterAction(async () => (await load()).adoptStrays, longestMs));
   stray
     .command('discard <strays...>')
     .description('delete strays from their hosts, with their disks')
     .option('--member <name>', 'only strays on this member, if several have a copy')
     .option('-y, --yes', 'do not ask for confirmation')
-    .action(doesInCluster(async () => (await load()).discardStrays));
+    .action(lazyClusterAction(async () => (await load()).discardStrays));
 }

@@ -1,5 +1,5 @@
 import { type Command, Option } from 'commander';
-import { does } from './flags.ts';
+import { lazyAction } from './flags.ts';
 
 export function addUiCommand(program: Command): void {
   program
@@ -14,5 +14,5 @@ export function addUiCommand(program: Command): void {
         'ip',
       ]),
     )
-    .action(does(async () => (await import('../ui/ui.ts')).openUi));
+    .action(lazyAction(async () => (await import('../ui/ui.ts')).openUi));
 }

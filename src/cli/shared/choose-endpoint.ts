@@ -4,7 +4,7 @@ import { openApiConnection, type ApiEndpoint } from '../../runtime/api-connectio
 
 // The delay before the next endpoint is tried in parallel, because a powered-off member never answers.
 const headStartMs = 300;
-const patienceMs = 4_000;
+const timeoutMs = 4_000;
 
 /**
  * Returns the first endpoint whose member is ready. Failing that, the first that answers at all, which can report the
@@ -17,7 +17,7 @@ export async function chooseEndpoint(
 ): Promise<ApiEndpoint> {
   const [first] = endpoints;
   if (endpoints.length < 2) return first;
-  using deadline = createDeadline(clock, patienceMs, 'looking for a reachable member', signal);
+  using deadline = createDeadline(clock, timeoutMs, 'looking for a reachable member', signal);
   const chosen = new AbortController();
   const either = AbortSignal.any([deadline.signal, chosen.signal]);
   const answering: ApiEndpoint[] = [];

@@ -15,7 +15,7 @@ import { systemClock } from '../../base/clock.ts';
 import { advanceOperation, hasFinished } from '../../operations/advance-operation.ts';
 import type { Target } from '../../operations/step.ts';
 import type { ClusterConnection } from './cluster-connection.ts';
-import { outlastElection } from '../../runtime/outlast-election.ts';
+import { retryDuringElection } from '../../runtime/retry-during-election.ts';
 import { pollUntil, watchUntil } from '../../runtime/watch-until.ts';
 import type { WaitFlags } from '../program/flags.ts';
 import { isWorthShowing, openProgressLine } from './progress-line.ts';
@@ -25,7 +25,7 @@ type Connection = Pick<ClusterConnection, 'clusterApi' | 'signal'>;
 /** The pause between the steps of an operation that runs in this process. */
 const localStepMs = 100;
 /** How long the command follows an operation that reports no progress. A copy or the restore of a backup reports none while a disk is written. */
-const patienceMs = 120_000;
+const timeoutMs = 120_000;
 
 /** Creates an Operation. Returns undefined below feature level 4, or if the user's role predates Operations. */
 export async function createOperation(
@@ -99,7 +99,7 @@ function isStuck(operation: Operation, stoodMs: number): boolean {
   const { reason = 'Running' } = findCondition(status, 'Ready') ?? {};
   // `Changed` does not mean blocked: it is the reason only between a cancellation and the controller's next pass.
   const isBlocked = reason !== 'Running' && reason !== 'Changed';
-  return status?.outcome === undefined && (isBlocked || (!isSilent && stoodMs > patienceMs));
+  return status?.outcome === undefined && (isBlocked || (!isSilent && stoodMs > timeoutMs));
 }
 
 function describeRest({ metadata: { name, namespace = '', resourceVersion } }: Operation): string {
@@ -119,7 +119,9 @@ function watchOperation(
   return watchUntil(connection, operations, metadata, async (seen) => {
     if (seen === undefined)
       throw new Error(`operation ${metadata.name} was deleted while this command waited for it`);
-    return evaluate(interrupt.aborted && seen.spec.cancel !== true ? await outlastElection(cancel) : seen);
+    return evaluate(
+      interrupt.aborted && seen.spec.cancel !== true ? await retryDuringElection(cancel) : seen,
+    );
   });
 }
 
@@ -133,7 +135,9 @@ function advanceLocally(
   let operation = created;
   return pollUntil({ signal }, localStepMs, async () => {
     const next = { ...operation, spec: { ...operation.spec, cancel: interrupt.aborted } };
-    const status = await outlastElection(() => advanceOperation(clients, next, systemClock.now(), signal));
+    const status = await retryDuringElection(() =>
+      advanceOperation(clients, next, systemClock.now(), signal),
+    );
     operation = { ...next, status };
     return evaluate(operation);
   });

@@ -17,7 +17,7 @@ import { readObjects, type Gathered } from './read-objects.ts';
 import { createScrub, formatScrubbed, scrubLog } from './scrub.ts';
 import { listFindings } from '../doctor/doctor.ts';
 
-const patienceMs = 120_000;
+const timeoutMs = 120_000;
 
 const maxLines = 20_000;
 const maxBytes = 8 * 1024 * 1024;
@@ -35,7 +35,7 @@ export async function writeSupportBundle(
   const [findings, log] = await Promise.all([
     listFindings(flags).catch(note('doctor')),
     readLog(flags.dataDir).catch(note('log')),
-    withCluster(flags.kubeconfig, (connection) => readObjects(connection, gathered), patienceMs).catch(
+    withCluster(flags.kubeconfig, (connection) => readObjects(connection, gathered), timeoutMs).catch(
       note('cluster'),
     ),
   ]);

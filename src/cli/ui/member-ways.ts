@@ -19,7 +19,7 @@ export interface Way {
 
 const lookEveryMs = 2_000;
 const learnEveryMs = 30_000;
-const patienceMs = 4_000;
+const timeoutMs = 4_000;
 const fitness = { silent: 0, unready: 1, ready: 2 };
 
 /** Stays with one member until another is healthier. Candidates come from the kubeconfig and from the cluster's member list. */
@@ -85,7 +85,7 @@ export class MemberWays {
   }
 
   async #evaluate({ connection }: Way): Promise<number> {
-    using deadline = createDeadline(this.#clock, patienceMs, "checking a member's readiness", this.#signal);
+    using deadline = createDeadline(this.#clock, timeoutMs, "checking a member's readiness", this.#signal);
     try {
       const answer = await connection.send({ method: 'GET', path: '/readyz', headers: {} }, deadline.signal);
       await answer.toArray();
@@ -106,7 +106,7 @@ export class MemberWays {
       query: { resourceVersion: '0' },
     } as const;
     try {
-      const { items } = await requestOnce<{ items: Member[] }>(endpoint, request, patienceMs, this.#signal);
+      const { items } = await requestOnce<{ items: Member[] }>(endpoint, request, timeoutMs, this.#signal);
       this.#learnt = items
         .filter(({ status }) => status?.id !== undefined)
         .map((member) => ({ ...login, server: `https://${clientAddressOf(member)}` }));

@@ -7,7 +7,7 @@ import { chooseName } from '../../api/storage/snapshot-names.ts';
 import { nameVolumeSnapshot } from '../../api/storage/snapshot-source.ts';
 import type { ClusterConnection } from '../shared/cluster-connection.ts';
 import { expandSpec } from '../../api/instance/expand-spec.ts';
-import { reportHindrance } from '../instance/shared/find-hindrance.ts';
+import { reportChangeBlocker } from '../instance/shared/find-change-blocker.ts';
 import { getInstance } from '../instance/shared/instance-access.ts';
 import { describeSnapshots, getSnapshot, listSnapshots } from '../instance/shared/snapshot-access.ts';
 import { formatObject, formatObjects, type Column } from '../shared/output.ts';
@@ -234,7 +234,10 @@ export async function attachVolume(
   const { path, device = volume } = readPlace(spec, place);
   if (devices[device] !== undefined) throw new UsageError(`${instance} already has a device ${device}`);
   const disk = { path, volume: metadata.name };
-  await reportHindrance(connection, await changeDevice(connection, instance, device, { type: 'disk', disk }));
+  await reportChangeBlocker(
+    connection,
+    await changeDevice(connection, instance, device, { type: 'disk', disk }),
+  );
 }
 
 function readPlace(

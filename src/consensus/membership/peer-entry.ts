@@ -23,7 +23,7 @@ export interface Tombstone extends Peer {
   readonly hasKeys?: true;
 }
 
-export type Farewell = Pick<Tombstone, 'hasKeys' | 'isReleased'>;
+export type RemovalState = Pick<Tombstone, 'hasKeys' | 'isReleased'>;
 
 /**
  * Increases when the cluster is recreated from one copy, after quorum loss or from a backup. Later writes of an
@@ -39,7 +39,7 @@ export interface Epoch {
 export function encodeTombstone(
   peer: Peer,
   reason: TombstoneReason,
-  { isReleased, hasKeys }: Farewell = {},
+  { isReleased, hasKeys }: RemovalState = {},
 ): Uint8Array {
   const { id, name, address, publicKeySha256, failureDomain } = peer;
   const tombstone = { id, name, address, publicKeySha256, failureDomain, reason, isReleased, hasKeys };

@@ -21,9 +21,9 @@ import {
   encodeTombstone,
   peersPrefix,
   tombstonesPrefix,
-  type Farewell,
+  type RemovalState,
 } from './peer-entry.ts';
-import { type ConfigurationChanges, makePatient } from './patient-changes.ts';
+import { type ConfigurationChanges, retryConcurrentChanges } from './retry-concurrent-changes.ts';
 
 export interface RaftMembershipOptions {
   readonly self: Peer;
@@ -233,7 +233,7 @@ export class RaftMembership implements Membership {
     if (this.#options.keeper.term === undefined) throw new ConsensusError('NotLeader', doing);
     const database = await this.#options.database.connect(signal);
     try {
-      return await run(makePatient(database, this.#options.clock));
+      return await run(retryConcurrentChanges(database, this.#options.clock));
     } catch (error) {
       if (isNotLeader(error)) throw new ConsensusError('NotLeader', doing, { cause: error });
       throw error;
@@ -268,7 +268,7 @@ export class RaftMembership implements Membership {
   }
 
   async #strike(peer: Peer, { isForced, isCompromised }: RemoveOptions, signal: AbortSignal): Promise<void> {
-    const farewell: Farewell = {
+    const farewell: RemovalState = {
       ...(isForced === true ? {} : { isReleased: true }),
       ...(isCompromised === true ? { hasKeys: true } : {}),
     };

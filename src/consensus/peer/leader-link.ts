@@ -56,7 +56,7 @@ const patientMs = 1_000;
 const patientRounds = 5;
 // How long a spare waits at a hub that has no leader, before it tries another. This outlasts an election with a split vote. A
 // random part of up to a third of it is added, so that the spares of a partitioned hub do not all move at once.
-const hubPatienceMs = 3_000;
+const hubTimeoutMs = 3_000;
 // Extends a spare's timeouts after a failed round. If its host or the hub is overloaded, more attempts only add to the load.
 const overloadedMs = 6_000;
 
@@ -342,7 +342,7 @@ export class LeaderLink {
   async #askToFollow(connection: PeerConnection, peer: Peer, ask: Ask): Promise<Header> {
     const { clock, state, random } = this.#options;
     const waitMs =
-      ask.isHub === true && ask.isPatient === true ? hubPatienceMs * (1 + random() / 3) : undefined;
+      ask.isHub === true && ask.isPatient === true ? hubTimeoutMs * (1 + random() / 3) : undefined;
     using deadline = createDeadline(
       clock,
       followLimitMs + (waitMs ?? 0) + (ask.extraMs ?? 0),

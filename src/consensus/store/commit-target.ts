@@ -70,13 +70,13 @@ export class TargetHolder {
     return () => this.#listeners.delete(changed);
   }
 
-  /** Returns the current or next target that `suits` accepts, waiting up to `patienceMs`. */
+  /** Returns the current or next target that `suits` accepts, waiting up to `timeoutMs`. */
   async wait(
     suits: (target: CommitTarget) => boolean,
-    patienceMs: number,
+    timeoutMs: number,
     signal: AbortSignal,
   ): Promise<CommitTarget> {
-    using deadline = createDeadline(this.#clock, patienceMs, 'waiting for a leader', signal);
+    using deadline = createDeadline(this.#clock, timeoutMs, 'waiting for a leader', signal);
     for (;;) {
       if (this.#isClosed) throw new ConsensusError('Closed', 'waiting for a leader while shutting down');
       if (this.#current !== undefined && suits(this.#current)) return this.#current;

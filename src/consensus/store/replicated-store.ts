@@ -28,13 +28,13 @@ export interface ReplicatedStoreOptions {
   readonly transactionIds: TransactionIds;
   readonly readStatistics: () => StoreStatistics;
   /** How long a write or read barrier waits for a leader: a few election timeouts. */
-  readonly leaderPatienceMs: number;
+  readonly leaderTimeoutMs: number;
 }
 
 // The timeout for callers that set no earlier deadline.
 const commitLimitMs = 30_000;
 const barrierLimitMs = 10_000;
-// Fractions of `leaderPatienceMs`: how long to wait for a leader after startup, and once there has been none for long. They
+// Fractions of `leaderTimeoutMs`: how long to wait for a leader after startup, and once there has been none for long. They
 // are small because kubectl makes five attempts in a row before it reports an error.
 const startPart = 2 / 3;
 const hopelessPart = 1 / 30;
@@ -151,12 +151,12 @@ export class ReplicatedStore implements WritableStore {
 
   /**
    * Returns a function that gives the remaining wait for a leader, in milliseconds. Time spent on an unresponsive leader is
-   * deducted, but at least half of `leaderPatienceMs` remains, so that a new election can finish.
+   * deducted, but at least half of `leaderTimeoutMs` remains, so that a new election can finish.
    */
   #startPatience(): () => number {
-    const { clock, leaderPatienceMs } = this.#options;
-    const endMs = clock.monotonicMs() + leaderPatienceMs;
-    return () => Math.max(endMs - clock.monotonicMs(), leaderPatienceMs / 2);
+    const { clock, leaderTimeoutMs } = this.#options;
+    const endMs = clock.monotonicMs() + leaderTimeoutMs;
+    return () => Math.max(endMs - clock.monotonicMs(), leaderTimeoutMs / 2);
   }
 
   #waitForTarget(
@@ -172,10 +172,10 @@ export class ReplicatedStore implements WritableStore {
    * started, all callers share one wait from its start, because other members have probably stopped too.
    */
   #limitPatience(waitMs: number): number {
-    const { targets, leaderPatienceMs } = this.#options;
-    const limitMs = targets.hasLed ? leaderPatienceMs : leaderPatienceMs * startPart;
+    const { targets, leaderTimeoutMs } = this.#options;
+    const limitMs = targets.hasLed ? leaderTimeoutMs : leaderTimeoutMs * startPart;
     const leftMs = limitMs - targets.leaderlessMs;
-    if (leftMs <= 0) return leaderPatienceMs * hopelessPart;
+    if (leftMs <= 0) return leaderTimeoutMs * hopelessPart;
     return targets.hasLed ? waitMs : leftMs;
   }
 
@@ -223,8 +223,8 @@ export class ReplicatedStore implements WritableStore {
 
   async #afterOwnCache(result: CommitResult, signal: AbortSignal): Promise<CommitResult> {
     if (result.kind === 'conflict') return result;
-    const { clock, leaderPatienceMs } = this.#options;
-    using deadline = createDeadline(clock, leaderPatienceMs, "waiting for this member's own write", signal);
+    const { clock, leaderTimeoutMs } = this.#options;
+    using deadline = createDeadline(clock, leaderTimeoutMs, "waiting for this member's own write", signal);
     try {
       await this.#state.waitForRevision(result.revision, deadline.signal);
     } catch (error) {

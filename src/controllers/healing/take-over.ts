@@ -36,24 +36,26 @@ export async function carryOutFailover(
   signal: AbortSignal,
 ): Promise<void> {
   if (verdict?.takeover === undefined) {
-    await say(tools, stored, verdict?.saying, signal);
+    await say(tools, stored, verdict?.conditionText, signal);
     return;
   }
-  const { saying, takeover } = verdict;
-  const link = isFencing(stored) ? stored : await beginFencing(tools, stored, { saying, takeover }, signal);
+  const { conditionText, takeover } = verdict;
+  const link = isFencing(stored)
+    ? stored
+    : await beginFencing(tools, stored, { conditionText, takeover }, signal);
   if (link === undefined || !isFencing(link)) return;
   const message = await tryOnEach(takeover, (group) => switchOffGroup(tools, group, signal), signal);
   const current = await readUnchanged(tools, link, signal);
   if (current === undefined) return;
   if (message === undefined) await promote(tools, current, takeover, signal);
-  else await say(tools, current, { ...saying, message }, signal);
+  else await say(tools, current, { ...conditionText, message }, signal);
 }
 
 /** Starts fencing only if a device of every member responds, because powering off only some hosts would just do harm. */
 async function beginFencing(
   tools: TakeOverTools,
   stored: ClusterLink,
-  { saying, takeover }: Required<FailoverVerdict>,
+  { conditionText, takeover }: Required<FailoverVerdict>,
   signal: AbortSignal,
 ): Promise<ClusterLink | undefined> {
   const readAll = (group: FenceGroup): Promise<void> =>
@@ -61,7 +63,7 @@ async function beginFencing(
   const message = await tryOnEach(takeover, readAll, signal);
   const current = await readUnchanged(tools, stored, signal);
   const said: ConditionText =
-    message === undefined ? saying : { status: 'False', reason: 'FenceFailed', message };
+    message === undefined ? conditionText : { status: 'False', reason: 'FenceFailed', message };
   return current && say(tools, current, said, signal);
 }
 
@@ -142,17 +144,25 @@ async function promote(
 async function say(
   { clock, clusterApi, events }: TakeOverTools,
   stored: ClusterLink,
-  saying: ConditionText | undefined,
+  conditionText: ConditionText | undefined,
   signal: AbortSignal,
 ): Promise<ClusterLink> {
   const draft = structuredClone(stored);
   const status = (draft.status ??= {});
   const observedGeneration = stored.metadata.generation;
-  if (saying === undefined)
+  if (conditionText === undefined)
     status.conditions = status.conditions?.filter(({ type }) => type !== failoverCondition);
-  else setCondition(status, { type: failoverCondition, ...saying, observedGeneration }, clock.now());
+  else setCondition(status, { type: failoverCondition, ...conditionText, observedGeneration }, clock.now());
   const written = await commitDraft(clusterApi, { resource: clusterLinks, stored, draft }, signal);
-  if (saying !== undefined && saying.reason !== findCondition(stored.status, failoverCondition)?.reason)
-    events.record(stored, saying.reason === 'Armed' ? 'Normal' : 'Warning', saying.reason, saying.message);
+  if (
+    conditionText !== undefined &&
+    conditionText.reason !== findCondition(stored.status, failoverCondition)?.reason
+  )
+    events.record(
+      stored,
+      conditionText.reason === 'Armed' ? 'Normal' : 'Warning',
+      conditionText.reason,
+      conditionText.message,
+    );
   return written;
 }

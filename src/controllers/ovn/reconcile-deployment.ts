@@ -9,7 +9,7 @@ import { commitDraft } from '../commit-draft.ts';
 import type { OvnTerm } from './ovn-term.ts';
 
 /** How long a server may be disconnected from the databases before it is given up. A reboot takes less. */
-const patienceMs = 120_000;
+const timeoutMs = 120_000;
 const recheckMs = 10_000;
 
 /** Records in the Cluster which members run OVN's databases, and signs the members' keys. */
@@ -69,8 +69,8 @@ async function planDatabases(
     seats,
     members,
     now,
-    isLost: (seat) => nowMs - (connectedAtMs.get(keyOf(seat)) ?? nowMs) > patienceMs,
-    isAnswering: nowMs - term.answeredAtMs < patienceMs / 2,
+    isLost: (seat) => nowMs - (connectedAtMs.get(keyOf(seat)) ?? nowMs) > timeoutMs,
+    isAnswering: nowMs - term.answeredAtMs < timeoutMs / 2,
   });
   if (plan.isFounding && seats.length > 0)
     term.events.record(

@@ -59,9 +59,9 @@ export async function reconcileNetworks(
     });
   } catch (error) {
     signal.throwIfAborted();
-    const saying = { status: 'False', reason: 'NoDatabase', message: describeError(error) } as const;
+    const conditionText = { status: 'False', reason: 'NoDatabase', message: describeError(error) } as const;
     if (clock.monotonicMs() - term.answeredAtMs > graceMs)
-      await Promise.all(networks.map((network) => report(term, network, saying, rendered, signal)));
+      await Promise.all(networks.map((network) => report(term, network, conditionText, rendered, signal)));
     return { recheckMs: retryMs };
   }
   term.answeredAtMs = clock.monotonicMs();
@@ -108,7 +108,7 @@ function evaluate(
 async function report(
   { clock, clusterApi }: OvnTerm,
   stored: Network,
-  saying: ConditionText,
+  conditionText: ConditionText,
   { ways }: RenderedCluster,
   signal: AbortSignal,
 ): Promise<void> {
@@ -116,7 +116,7 @@ async function report(
   const draft = copyJson(stored);
   const status = (draft.status ??= {});
   status.ovn = way === undefined || 'problem' in way ? undefined : describeWay(way);
-  reportCondition(draft.metadata, status, programmedCondition, saying, clock.now());
+  reportCondition(draft.metadata, status, programmedCondition, conditionText, clock.now());
   await commitDraft(clusterApi, { resource, stored, draft }, signal);
 }
 

@@ -19,9 +19,9 @@ import {
   TransferRefused,
   waitFor,
   type Pair,
-  type Passage,
+  type TransferContext,
   type Phase,
-} from './passage.ts';
+} from './transfer-context.ts';
 import { carryAlong, requireSameStandby } from './prepare.ts';
 import { fitAddresses } from './within-cluster.ts';
 
@@ -29,37 +29,42 @@ import { fitAddresses } from './within-cluster.ts';
  * Runs when all disks have arrived, and restores each copy from its fetched snapshot. The copy's member does that
  * atomically, and needs no further help from the controller.
  */
-export const apply: Phase = async (passage) => {
-  const { spec, status, target } = passage;
-  await requireSameStandby(passage);
+export const apply: Phase = async (context) => {
+  const { spec, status, target } = context;
+  await requireSameStandby(context);
   const originals = new Map<Pair, Disk>();
-  for (const pair of listPairs(passage)) originals.set(pair, await requireOriginal(passage, pair));
-  for (const original of originals.values()) if (isInstance(original)) await carryAlong(passage, original);
+  for (const pair of listPairs(context)) originals.set(pair, await requireOriginal(context, pair));
+  for (const original of originals.values()) if (isInstance(original)) await carryAlong(context, original);
   const pending: Disk[] = [];
   // Restore the volumes before the instance, because its spec may refer to a new volume.
   for (const [pair, original] of [...originals].toReversed()) {
-    const copy = await requireCopy(passage, pair);
-    const restore = { snapshot: namePassSnapshot(passage, pair.copy) };
+    const copy = await requireCopy(context, pair);
+    const restore = { snapshot: namePassSnapshot(context, pair.copy) };
     if (isDeepStrictEqual(copy.status?.restored, restore)) continue;
-    requireUnused(passage, copy, restore.snapshot);
-    await target.changeDisk(copy, await describeCopy(passage, pair, original, copy));
+    requireUnused(context, copy, restore.snapshot);
+    await target.changeDisk(copy, await describeCopy(context, pair, original, copy));
     pending.push(copy);
   }
   const [first] = pending;
   if (first !== undefined) return waitFor(`${describeDisk(first)} to take its new disk`, target, first);
   if (spec.mode !== 'Move')
-    Object.assign(status, { copiedAt: status.passAt, capture: await readPassCapture(passage) });
+    Object.assign(status, { copiedAt: status.passAt, capture: await readPassCapture(context) });
   return 'Snapshots';
 };
 
-function requireUnused({ spec, run, target }: Passage, copy: Disk, snapshot: string): void {
+function requireUnused({ spec, run, target }: TransferContext, copy: Disk, snapshot: string): void {
   if (copy.spec.hold === run || spec.mode === 'Replicate' || copy.spec.restore?.snapshot === snapshot) return;
   if (spec.mode !== 'Refresh' || (isInstance(copy) && !isAtRest(copy)))
     throw new TransferRefused(`${describeDisk(copy)} came into use ${target.where} during the transfer`);
 }
 
-async function describeCopy(passage: Passage, pair: Pair, original: Disk, existing: Disk): Promise<Disk> {
-  const { spec, status, run, target } = passage;
+async function describeCopy(
+  context: TransferContext,
+  pair: Pair,
+  original: Disk,
+  existing: Disk,
+): Promise<Disk> {
+  const { spec, status, run, target } = context;
   const { labels, annotations } = carryMarks(original.metadata);
   const replica = {
     [standbySinceAnnotation]: status.targetSince,
@@ -80,7 +85,7 @@ async function describeCopy(passage: Passage, pair: Pair, original: Disk, existi
   };
   // A pending restore runs before any start, so the same write can release the hold.
   const desired = {
-    restore: { snapshot: namePassSnapshot(passage, pair.copy) },
+    restore: { snapshot: namePassSnapshot(context, pair.copy) },
     hold: spec.mode === 'Move' ? run : undefined,
   };
   if (!isInstance(existing))
@@ -94,6 +99,6 @@ async function describeCopy(passage: Passage, pair: Pair, original: Disk, existi
   return {
     ...existing,
     metadata,
-    spec: { ...fitAddresses(passage, carried), ...desired, ...(isTwin ? { running: false } : {}) },
+    spec: { ...fitAddresses(context, carried), ...desired, ...(isTwin ? { running: false } : {}) },
   };
 }

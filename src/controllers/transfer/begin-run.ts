@@ -4,7 +4,7 @@ import type { Replicator } from '../../api/generated/replicator.ts';
 import { instances, replicators, storageVolumes, transfers } from '../../api/generated/resources.ts';
 import type { Transfer, TransferSpec } from '../../api/generated/transfer.ts';
 import {
-  isMereReplica,
+  isUnmodifiedReplica,
   evaluateModes,
   replicaOfAnnotation,
   replicatorLabel,
@@ -12,7 +12,7 @@ import {
 import { isDeleting } from '../../reconcilers/finalizers.ts';
 import { hasWholeCopy, mapWriters } from '../../reconcilers/replicator/volume-writers.ts';
 import { isMade, mapUsers, type Disk } from '../../reconcilers/transfer/evaluate-plan.ts';
-import { TransferRefused } from './passage.ts';
+import { TransferRefused } from './transfer-context.ts';
 import { Side } from './side.ts';
 import type { TransferTools } from './transfer.ts';
 
@@ -121,7 +121,10 @@ async function listUnits(source: Side, since: string | undefined): Promise<reado
   const origin = await source.readOrigin();
   const users = mapUsers(origin);
   const isDue = (disk: Disk): boolean =>
-    isMade(disk) && !isDeleting(disk.metadata) && disk.spec.hold === undefined && !isMereReplica(disk, since);
+    isMade(disk) &&
+    !isDeleting(disk.metadata) &&
+    disk.spec.hold === undefined &&
+    !isUnmodifiedReplica(disk, since);
   const due = new Set(origin.instances.filter(isDue).map(({ metadata }) => metadata.name));
   const writers = mapWriters(origin);
   // A volume is captured together with the only instance that can write to it.
@@ -200,7 +203,10 @@ async function keepStopped(
     original === undefined || isDeleting(original.metadata) || original.spec.hold !== undefined
       ? await remote.get(instances, of.name)
       : undefined;
-  if (replica?.metadata.annotations?.[replicaOfAnnotation] === undefined || !isMereReplica(replica, since))
+  if (
+    replica?.metadata.annotations?.[replicaOfAnnotation] === undefined ||
+    !isUnmodifiedReplica(replica, since)
+  )
     return;
   await remote.change(instances, replica, { ...replica, spec: { ...replica.spec, running: false } });
 }

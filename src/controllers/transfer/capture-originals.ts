@@ -14,33 +14,35 @@ import { isDeleting } from '../../reconcilers/finalizers.ts';
 import { digestOf } from '../../reconcilers/transfer/name-snapshots.ts';
 import {
   type Pair,
-  type Passage,
+  type TransferContext,
   TransferRefused,
   type Waiting,
   listPairs,
   requireOriginal,
-} from './passage.ts';
+} from './transfer-context.ts';
 import type { Side } from './side.ts';
 import { requireNotStalled } from './within-cluster.ts';
 
-export function describePass({ run, status, stored, nowMs }: Passage): CaptureRequest {
+export function describePass({ run, status, stored, nowMs }: TransferContext): CaptureRequest {
   // The final snapshot's name is unguessable. A user who may take snapshots could otherwise create it first, and make a move
   // deliver an outdated disk.
   const id = status.final === true ? `${digestOf(stored.metadata.uid, run)}-final` : run;
   return { purpose: 'transfer', id, owner: run, namespace: stored.metadata.namespace ?? '', nowMs };
 }
 
-export function namePassSnapshot(passage: Passage, of: SnapshotOf): string {
-  return nameCapture(describePass(passage), of);
+export function namePassSnapshot(context: TransferContext, of: SnapshotOf): string {
+  return nameCapture(describePass(context), of);
 }
 
 /** Returns the Snapshot of each original, which may not be taken yet. */
-export async function captureOriginals(passage: Passage): Promise<ReadonlyMap<Pair, Snapshot> | Waiting> {
-  const { source, spec, status } = passage;
-  const pairs = listPairs(passage);
+export async function captureOriginals(
+  context: TransferContext,
+): Promise<ReadonlyMap<Pair, Snapshot> | Waiting> {
+  const { source, spec, status } = context;
+  const pairs = listPairs(context);
   const parts = new Map<Pair, Snapshot>();
   for (const pair of pairs) {
-    const found = await findPassSnapshot(passage, source, pair.original);
+    const found = await findPassSnapshot(context, source, pair.original);
     if (found !== undefined) parts.set(pair, found);
   }
   const found = [...parts.values()];
@@ -49,28 +51,28 @@ export async function captureOriginals(passage: Passage): Promise<ReadonlyMap<Pa
   if (state?.kind === 'unsound')
     throw new TransferRefused(`the snapshot ${source.where} is not used: ${state.message}`);
   if (state?.kind === 'lost' || found.some(({ metadata }) => isDeleting(metadata))) {
-    for (const one of found) requireNotStalled(passage, one);
+    for (const one of found) requireNotStalled(context, one);
     for (const one of found) await source.delete(snapshots, one, status.requestedBy);
     return {
       waitsFor: `another snapshot ${source.where}${state?.kind === 'lost' ? `: ${state.message}` : ''}`,
-      isTrouble: true,
+      isProblem: true,
     };
   }
-  if (parts.size < pairs.length) await createParts(passage, pairs, parts);
+  if (parts.size < pairs.length) await createParts(context, pairs, parts);
   return parts;
 }
 
 async function createParts(
-  passage: Passage,
+  context: TransferContext,
   pairs: readonly Pair[],
   parts: Map<Pair, Snapshot>,
 ): Promise<void> {
-  const { source, spec } = passage;
-  const request = describePass(passage);
+  const { source, spec } = context;
+  const request = describePass(context);
   const together: SnapshotOf[] = [];
   const members: (string | undefined)[] = [];
   for (const pair of spec.mode === 'Move' ? [] : pairs) {
-    members.push((await requireOriginal(passage, pair)).status?.member);
+    members.push((await requireOriginal(context, pair)).status?.member);
     if (members.at(-1) === members[0]) together.push(pair.original);
   }
   const group = buildGroupCapture(request, together);
@@ -93,17 +95,17 @@ async function createParts(
 
 /** Returns this pass's Snapshot of an original, or with `original` the Snapshot that fetches it. */
 export async function findPassSnapshot(
-  passage: Passage,
+  context: TransferContext,
   side: Side,
   of: SnapshotOf,
   original?: Snapshot,
 ): Promise<Snapshot | undefined> {
-  const name = namePassSnapshot(passage, of);
+  const name = namePassSnapshot(context, of);
   const found = await side.get(snapshots, name);
   if (found === undefined) return undefined;
   // Checks the label, because a user can create a snapshot with this name but cannot set the label.
   const isOwn =
-    found.metadata.labels?.[transferLabel] === passage.run &&
+    found.metadata.labels?.[transferLabel] === context.run &&
     found.spec.of.kind === of.kind &&
     found.spec.of.name === of.name &&
     found.spec.from?.uid === original?.metadata.uid;
@@ -112,9 +114,9 @@ export async function findPassSnapshot(
 }
 
 /** Returns how the disks of this pass were captured. */
-export async function readPassCapture(passage: Passage): Promise<Capture> {
+export async function readPassCapture(context: TransferContext): Promise<Capture> {
   const captures = [];
-  for (const { copy } of listPairs(passage))
-    captures.push((await passage.target.get(snapshots, namePassSnapshot(passage, copy)))?.spec.capture);
+  for (const { copy } of listPairs(context))
+    captures.push((await context.target.get(snapshots, namePassSnapshot(context, copy)))?.spec.capture);
   return combineCaptures(captures);
 }

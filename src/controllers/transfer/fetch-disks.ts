@@ -21,95 +21,103 @@ import {
   TransferRefused,
   waitFor,
   type Pair,
-  type Passage,
+  type TransferContext,
   type Phase,
   type Waiting,
-} from './passage.ts';
+} from './transfer-context.ts';
 import { requireSameStandby } from './prepare.ts';
 import type { Side } from './side.ts';
 import { requireNotStalled } from './within-cluster.ts';
 
 /** Takes a snapshot of each original, and fetches it into a snapshot of its copy. The copy itself is not changed yet. */
-export const fetchDisks: Phase = async (passage) => {
-  const taken = await captureOriginals(passage);
+export const fetchDisks: Phase = async (context) => {
+  const taken = await captureOriginals(context);
   if ('waitsFor' in taken) return taken;
   // Nothing is fetched before all disks are taken, because the capture may have to be repeated.
   const isTaken = [...taken.values()].every(({ status }) => status?.takenAt !== undefined);
   const waits: (Waiting | undefined)[] = [];
   for (const [pair, original] of taken)
     if (isTaken || original.status?.takenAt === undefined)
-      waits.push(await fetchDisk(passage, pair, original));
+      waits.push(await fetchDisk(context, pair, original));
   return chooseWait(waits) ?? 'Applying';
 };
 
-async function fetchDisk(passage: Passage, pair: Pair, original: Snapshot): Promise<Waiting | undefined> {
-  const { source, target } = passage;
+async function fetchDisk(
+  context: TransferContext,
+  pair: Pair,
+  original: Snapshot,
+): Promise<Waiting | undefined> {
+  const { source, target } = context;
   const isTaken = original.status?.takenAt !== undefined;
-  const fetched = isTaken ? await ensureFetched(passage, pair.copy, original) : undefined;
+  const fetched = isTaken ? await ensureFetched(context, pair.copy, original) : undefined;
   if (fetched?.status?.takenAt !== undefined) return undefined;
   const wait =
     fetched === undefined
       ? waitFor(`a snapshot of ${pair.original.name}`, source, original)
       : waitFor(`the disk of ${pair.copy.name}`, target, fetched);
-  if (wait.isTrouble === true || !isTrue((fetched ?? original).status, 'Placed'))
-    await requireStillWanted(passage, pair, original);
-  requireNotStalled(passage, fetched ?? original);
+  if (wait.isProblem === true || !isTrue((fetched ?? original).status, 'Placed'))
+    await requireStillWanted(context, pair, original);
+  requireNotStalled(context, fetched ?? original);
   return wait;
 }
 
 async function requireStillWanted(
-  passage: Passage,
+  context: TransferContext,
   pair: Pair,
   { metadata, status }: Snapshot,
 ): Promise<void> {
-  await requireOriginal(passage, pair);
-  await requireCopy(passage, pair);
-  await requireSameStandby(passage);
+  await requireOriginal(context, pair);
+  await requireCopy(context, pair);
+  await requireSameStandby(context);
   if (findCondition(status, 'Ready')?.reason === 'Gone')
-    throw new TransferRefused(`snapshot ${metadata.name} is lost ${passage.source.where}`);
+    throw new TransferRefused(`snapshot ${metadata.name} is lost ${context.source.where}`);
 }
 
-async function ensureFetched(passage: Passage, of: SnapshotOf, original: Snapshot): Promise<Snapshot> {
-  const { target } = passage;
-  const spec = { from: pointAt(passage, original), capture: original.status?.capture };
+async function ensureFetched(
+  context: TransferContext,
+  of: SnapshotOf,
+  original: Snapshot,
+): Promise<Snapshot> {
+  const { target } = context;
+  const spec = { from: pointAt(context, original), capture: original.status?.capture };
   return (
-    (await findPassSnapshot(passage, target, of, original)) ??
-    target.create(snapshots, buildCapture({ ...describePass(passage), spec }, of))
+    (await findPassSnapshot(context, target, of, original)) ??
+    target.create(snapshots, buildCapture({ ...describePass(context), spec }, of))
   );
 }
 
 /** Returns the `spec.from` for a snapshot's copy. On a push, the target cluster fills in its own name for this cluster. */
-function pointAt({ spec, stored }: Passage, { metadata: { name, uid = '' }, status }: Snapshot) {
+function pointAt({ spec, stored }: TransferContext, { metadata: { name, uid = '' }, status }: Snapshot) {
   const namespace = spec.targetNamespace && stored.metadata.namespace;
   return { cluster: spec.from, namespace, name, uid, takenAt: status?.takenAt };
 }
 
 /** Fetches the originals' snapshots after the disks. Each starts as a copy of its disk, so only the difference is sent. */
-export const fetchHistory: Phase = async (passage) => {
-  const { spec, status, source, target } = passage;
+export const fetchHistory: Phase = async (context) => {
+  const { spec, status, source, target } = context;
   const isMove = spec.mode === 'Move';
   const ending = spec.live === true ? 'MovingLive' : 'Stopping';
   const next = !isMove ? 'Tidying' : status.final === true ? 'HandingOver' : ending;
   if (spec.withoutSnapshots === true) return next;
-  for (const pair of listPairs(passage)) {
-    await requireCopy(passage, pair);
+  for (const pair of listPairs(context)) {
+    await requireCopy(context, pair);
     const [theirs, ours] = [await listOf(source, pair.original), await listOf(target, pair.copy)];
     const byName = new Map(ours.map((one) => [one.metadata.name, one]));
     const uids = new Set(theirs.map(({ metadata }) => metadata.uid));
     // Find a copied snapshot whose original is gone. A move deletes any such copy, other modes only an unfinished one.
-    const stale = listHistory(ours, pair.copy, passage.nowMs).find(
+    const stale = listHistory(ours, pair.copy, context.nowMs).find(
       ({ spec: { from }, status }) =>
         from !== undefined && !uids.has(from.uid) && (isMove || status?.takenAt === undefined),
     );
     if (stale !== undefined) {
-      await target.delete(snapshots, stale, passage.status.requestedBy);
+      await target.delete(snapshots, stale, context.status.requestedBy);
       return { waitsFor: `snapshot ${stale.metadata.name} to be deleted ${target.where}` };
     }
-    const nameCopy = createCopyNames(theirs, listHistory(ours, pair.copy, passage.nowMs));
-    for (const original of listHistory(theirs, pair.original, passage.nowMs)) {
+    const nameCopy = createCopyNames(theirs, listHistory(ours, pair.copy, context.nowMs));
+    for (const original of listHistory(theirs, pair.original, context.nowMs)) {
       const name = nameCopy(original, renameSnapshot(original.metadata.name, pair.original, pair.copy));
-      const wait = await fetchOne(passage, original, { name, of: pair.copy }, byName);
-      if (wait?.isTrouble === true) await requireSameStandby(passage);
+      const wait = await fetchOne(context, original, { name, of: pair.copy }, byName);
+      if (wait?.isProblem === true) await requireSameStandby(context);
       if (wait !== undefined) return wait;
     }
   }
@@ -121,12 +129,12 @@ function listOf(side: Side, { name }: SnapshotOf): Promise<readonly Snapshot[]> 
 }
 
 async function fetchOne(
-  passage: Passage,
+  context: TransferContext,
   original: Snapshot,
   { name, of }: { readonly name: string; readonly of: SnapshotOf },
   ours: ReadonlyMap<string, Snapshot>,
 ): Promise<Waiting | undefined> {
-  const { spec, source, target } = passage;
+  const { spec, source, target } = context;
   const isMove = spec.mode === 'Move';
   if (!isMove && original.metadata.labels?.[overwrittenLabel] !== undefined) return undefined;
   if (original.status?.takenAt === undefined)
@@ -135,7 +143,7 @@ async function fetchOne(
   const create = (capture: SnapshotStatusCapture | undefined): Promise<Snapshot> =>
     target.create(snapshots, {
       metadata: { name, ...carryMarks(original.metadata) },
-      spec: { of, description, expiresAt, settings, capture, from: pointAt(passage, original) },
+      spec: { of, description, expiresAt, settings, capture, from: pointAt(context, original) },
     });
   const { capture } = original.status;
   const found =
@@ -148,11 +156,11 @@ async function fetchOne(
       if (!isRefused || !hasVolumes(original)) throw error;
       return create(withoutVolumes(capture));
     }));
-  return evaluateFetched(passage, original, found);
+  return evaluateFetched(context, original, found);
 }
 
-function evaluateFetched(passage: Passage, original: Snapshot, found: Snapshot): Waiting | undefined {
-  const { spec, target } = passage;
+function evaluateFetched(context: TransferContext, original: Snapshot, found: Snapshot): Waiting | undefined {
+  const { spec, target } = context;
   const isMove = spec.mode === 'Move';
   const { name } = found.metadata;
   const isSame = found.spec.from?.uid === original.metadata.uid;
@@ -160,6 +168,6 @@ function evaluateFetched(passage: Passage, original: Snapshot, found: Snapshot):
     throw new TransferRefused(`there is another snapshot ${name} ${target.where}`);
   const isDone = isSame ? found.status?.takenAt !== undefined : !isMove;
   if (isDone) return undefined;
-  requireNotStalled(passage, found);
+  requireNotStalled(context, found);
   return waitFor(`snapshot ${name}`, target, found);
 }

@@ -18,19 +18,19 @@ import {
   TransferRefused,
   waitFor,
   type Pair,
-  type Passage,
+  type TransferContext,
   type Phase,
-} from './passage.ts';
+} from './transfer-context.ts';
 import { requireSameVolumes } from './plan.ts';
 import { resourceOf, type Side } from './side.ts';
 
 /** Sets `spec.hold` on the originals of a move, which stops them, and waits until their member reports the stop. */
-export const stop: Phase = async (passage) => {
-  const { spec, status, run, source } = passage;
+export const stop: Phase = async (context) => {
+  const { spec, status, run, source } = context;
   const origin = await source.readOriginOf(await source.getDisk(spec.of), spec);
-  requireSameVolumes(passage, origin);
-  for (const pair of listPairs(passage)) {
-    const original = await requireOriginal(passage, pair);
+  requireSameVolumes(context, origin);
+  for (const pair of listPairs(context)) {
+    const original = await requireOriginal(context, pair);
     if (original.spec.hold !== run) {
       const problem = evaluateOriginal(spec, original, origin);
       if (problem !== undefined) throw new TransferRefused(problem);
@@ -42,38 +42,38 @@ export const stop: Phase = async (passage) => {
     if (isInstance(original) && !isAtRest(original))
       return waitFor(`${describeDisk(original)} to stop`, source, original);
   }
-  Object.assign(status, { final: true, passAt: formatTimestamp(passage.nowMs) });
+  Object.assign(status, { final: true, passAt: formatTimestamp(context.nowMs) });
   return 'Copying';
 };
 
 /** The last check before the point of no return: a user who removed the hold may have started the original. */
-export async function requireHeld(passage: Passage): Promise<void> {
-  for (const pair of listPairs(passage)) {
-    const original = await requireOriginal(passage, pair);
-    if (original.spec.hold !== passage.run)
-      throw new TransferRefused(`the hold on ${describeDisk(original)} was removed ${passage.source.where}`);
+export async function requireHeld(context: TransferContext): Promise<void> {
+  for (const pair of listPairs(context)) {
+    const original = await requireOriginal(context, pair);
+    if (original.spec.hold !== context.run)
+      throw new TransferRefused(`the hold on ${describeDisk(original)} was removed ${context.source.where}`);
   }
 }
 
 /**
  * Releases the copies. The originals stay on hold as the only fallback, and are deleted once the instance runs on the target.
  */
-export const handOver: Phase = async (passage) => {
-  const { status, run, source, target, stored } = passage;
-  const pairs = listPairs(passage);
-  const copies = await releaseAll(passage, target, 'copy');
+export const handOver: Phase = async (context) => {
+  const { status, run, source, target, stored } = context;
+  const pairs = listPairs(context);
+  const copies = await releaseAll(context, target, 'copy');
   const wait = pairs.flatMap((pair, index) => {
     const copy = copies[index];
     // Keep the original unless the copy has its data. An object that a manifest recreated under the copy's name does not.
-    if (copy === undefined || !hasArrived(passage, pair, copy))
+    if (copy === undefined || !hasArrived(context, pair, copy))
       return [
-        { waitsFor: `${pair.copy.name}, which is gone or has another disk ${target.where}`, isTrouble: true },
+        { waitsFor: `${pair.copy.name}, which is gone or has another disk ${target.where}`, isProblem: true },
       ];
     return isThere(copy) ? [] : [waitFor(`${describeDisk(copy)} to start`, target, copy)];
   })[0];
   if (wait !== undefined && stored.metadata.deletionTimestamp === undefined) return wait;
   if (wait !== undefined) {
-    passage.warn(
+    context.warn(
       'OriginalKept',
       `it did not start ${target.where}; the original is kept ${source.where}, on hold`,
     );
@@ -88,10 +88,10 @@ export const handOver: Phase = async (passage) => {
   return 'Tidying';
 };
 
-function hasArrived(passage: Passage, pair: Pair, copy: Disk): boolean {
-  return passage.spec.live === true && isInstance(copy)
-    ? findLiveReport(copy, passage.run) !== undefined
-    : copy.status?.restored?.snapshot === namePassSnapshot(passage, pair.copy);
+function hasArrived(context: TransferContext, pair: Pair, copy: Disk): boolean {
+  return context.spec.live === true && isInstance(copy)
+    ? findLiveReport(copy, context.run) !== undefined
+    : copy.status?.restored?.snapshot === namePassSnapshot(context, pair.copy);
 }
 
 function isThere(copy: Disk): boolean {
@@ -103,14 +103,14 @@ function isThere(copy: Disk): boolean {
 
 /** Removes the holds. Returns the objects as they were read. */
 async function releaseAll(
-  passage: Passage,
+  context: TransferContext,
   side: Side,
   which: 'copy' | 'original',
 ): Promise<readonly (Disk | undefined)[]> {
   const all = [];
-  for (const pair of listPairs(passage).toReversed()) {
+  for (const pair of listPairs(context).toReversed()) {
     const found = await side.getDisk(pair[which]);
-    if (found?.spec.hold === passage.run) await side.changeDisk(found, withHold(found, undefined));
+    if (found?.spec.hold === context.run) await side.changeDisk(found, withHold(found, undefined));
     all.unshift(found);
   }
   return all;
@@ -124,19 +124,19 @@ function withHold<T extends Disk>(disk: T, hold: string | undefined): T {
  * Removes the transfer's temporary objects. After a failure, also releases the originals and deletes the copies still on
  * hold.
  */
-export const tidy: Phase = async (passage) => {
-  const { spec, status, source, target } = passage;
+export const tidy: Phase = async (context) => {
+  const { spec, status, source, target } = context;
   const hasFailed = status.failure !== undefined;
   const tidySource = async (): Promise<void> => {
-    if (hasFailed && spec.mode === 'Move') await releaseAll(passage, source, 'original');
-    await deleteSnapshots(passage, source);
+    if (hasFailed && spec.mode === 'Move') await releaseAll(context, source, 'original');
+    await deleteSnapshots(context, source);
   };
   const tidyTarget = async (): Promise<void> => {
-    for (const { copy } of hasFailed ? listPairs(passage) : []) {
+    for (const { copy } of hasFailed ? listPairs(context) : []) {
       const found = await target.getDisk(copy);
-      if (found !== undefined && isHeldCopy(passage, found)) await deleteHeld(passage, found);
+      if (found !== undefined && isHeldCopy(context, found)) await deleteHeld(context, found);
     }
-    await deleteSnapshots(passage, target);
+    await deleteSnapshots(context, target);
   };
   // Clean up both sides concurrently, so that a reachable cluster does not wait for an unreachable one.
   const ends = status.disks === undefined ? [] : await Promise.allSettled([tidySource(), tidyTarget()]);
@@ -145,12 +145,12 @@ export const tidy: Phase = async (passage) => {
 };
 
 /** Whether this transfer created the disk and still holds it. Users can set `spec.hold`, but cannot change `spec.from`. */
-function isHeldCopy({ run, stored }: Passage, { spec: { from, hold } }: Disk): boolean {
+function isHeldCopy({ run, stored }: TransferContext, { spec: { from, hold } }: Disk): boolean {
   return hold === run && from?.kind === 'Transfer' && from.name === stored.metadata.name;
 }
 
 /** Overrides the deletion protection, because a held copy has no data of its own to protect yet. */
-async function deleteHeld({ status, target }: Passage, held: Disk): Promise<void> {
+async function deleteHeld({ status, target }: TransferContext, held: Disk): Promise<void> {
   if (isInstance(held)) {
     const security = { ...held.spec.security, protectedFromDeletion: false };
     await target.changeDisk(held, { ...held, spec: { ...held.spec, security } });
@@ -158,7 +158,7 @@ async function deleteHeld({ status, target }: Passage, held: Disk): Promise<void
   await target.delete(resourceOf(held), held, status.requestedBy);
 }
 
-async function deleteSnapshots({ run, status }: Passage, side: Side): Promise<void> {
+async function deleteSnapshots({ run, status }: TransferContext, side: Side): Promise<void> {
   for (const snapshot of await side.list(snapshots, { labelSelector: `${transferLabel}=${run}` })) {
     const { name, labels } = snapshot.metadata;
     const disk = snapshot.spec.from === undefined ? undefined : await side.getDisk(snapshot.spec.of);

@@ -10,9 +10,9 @@ import {
   requireCopy,
   requireOriginal,
   TransferRefused,
-  type Passage,
+  type TransferContext,
   type Phase,
-} from './passage.ts';
+} from './transfer-context.ts';
 import type { Side } from './side.ts';
 
 type Machines = Readonly<Record<'copy' | 'original', Instance>>;
@@ -21,25 +21,25 @@ type Machines = Readonly<Record<'copy' | 'original', Instance>>;
  * Replaces `stop` in a live move: the VM is fetched while it runs, which leaves it paused on both sides. The copy is released
  * only once the original's member reports that it has terminated the original during that same pause.
  */
-export const moveLive: Phase = async (passage) => {
-  const { status, source, target } = passage;
-  const { original, copy } = await requireMachines(passage);
+export const moveLive: Phase = async (context) => {
+  const { status, source, target } = context;
+  const { original, copy } = await requireMachines(context);
   const claim = original.spec.hold === undefined ? findClaim(original) : undefined;
   if (claim !== undefined) return { waitsFor: `${claim.holder} ${source.where}` };
-  if (original.spec.hold !== passage.run) await offer(passage, original);
-  const [sent, got] = [readReport(passage, original, source), readReport(passage, copy, target)];
+  if (original.spec.hold !== context.run) await offer(context, original);
+  const [sent, got] = [readReport(context, original, source), readReport(context, copy, target)];
   if (sent === undefined) return { waitsFor: `${describeDisk(original)} to be offered ${source.where}` };
   if (got?.state === 'Received' && sent.state === 'Ended') {
-    Object.assign(status, { final: true, passAt: formatTimestamp(passage.nowMs) });
+    Object.assign(status, { final: true, passAt: formatTimestamp(context.nowMs) });
     return 'Snapshots';
   }
-  await proceed(passage, { original, copy }, got);
+  await proceed(context, { original, copy }, got);
   return { waitsFor: `the running VM ${target.where}: ${got?.message ?? got?.state ?? 'beginning'}` };
 };
 
 /** Sets `spec.live` on the copy so that it receives the VM, and afterwards on the original so that it is terminated. */
 async function proceed(
-  passage: Passage,
+  context: TransferContext,
   { original, copy }: Machines,
   got: LiveReport | undefined,
 ): Promise<void> {
@@ -47,16 +47,16 @@ async function proceed(
   // Copy the spec at the start, and again before the original is terminated, to include changes made in between.
   if (copy.spec.live === undefined || isToEnd) {
     const { name, uid } = original.metadata;
-    const live: LiveRequest = copy.spec.live ?? { step: 'Receive', cluster: passage.spec.from, name, uid };
-    const carried = await carrySpec(passage, original, { existing: copy });
-    await passage.target.changeDisk(copy, { ...copy, spec: { ...carried, live } });
+    const live: LiveRequest = copy.spec.live ?? { step: 'Receive', cluster: context.spec.from, name, uid };
+    const carried = await carrySpec(context, original, { existing: copy });
+    await context.target.changeDisk(copy, { ...copy, spec: { ...carried, live } });
   }
-  if (isToEnd) await desired(passage, original, { ...original.spec.live, step: 'End' });
+  if (isToEnd) await desired(context, original, { ...original.spec.live, step: 'End' });
 }
 
 /** Returns the copy's spec, from the original's current one. */
 export async function carrySpec(
-  { spec, source, target }: Passage,
+  { spec, source, target }: TransferContext,
   original: Instance,
   destination: Destination<Instance>,
 ): Promise<InstanceSpec> {
@@ -67,33 +67,33 @@ export async function carrySpec(
     : carried;
 }
 
-async function requireMachines(passage: Passage): Promise<Machines> {
-  const [pair] = listPairs(passage);
+async function requireMachines(context: TransferContext): Promise<Machines> {
+  const [pair] = listPairs(context);
   const [original, copy] = pair
-    ? await Promise.all([requireOriginal(passage, pair), requireCopy(passage, pair)])
+    ? await Promise.all([requireOriginal(context, pair), requireCopy(context, pair)])
     : [];
   if (!original || !copy || !isInstance(original) || !isInstance(copy))
     throw new TransferRefused('only an instance can move live');
-  if (copy.spec.hold !== passage.run)
-    throw new TransferRefused(`the hold on ${describeDisk(copy)} was removed ${passage.target.where}`);
+  if (copy.spec.hold !== context.run)
+    throw new TransferRefused(`the hold on ${describeDisk(copy)} was removed ${context.target.where}`);
   return { original, copy };
 }
 
-async function offer(passage: Passage, original: Instance): Promise<void> {
-  const { spec, run, source } = passage;
+async function offer(context: TransferContext, original: Instance): Promise<void> {
+  const { spec, run, source } = context;
   if (findLiveReport(original, run) !== undefined)
     throw new TransferRefused(`the hold on ${describeDisk(original)} was removed ${source.where}`);
   const origin = await source.readOriginOf(original, spec);
   const problem = evaluateOriginal(spec, original, origin) ?? evaluateLive(original, origin.getProfile);
   if (problem !== undefined) throw new TransferRefused(problem);
-  await desired(passage, original, { step: 'Send', cluster: spec.to });
+  await desired(context, original, { step: 'Send', cluster: spec.to });
 }
 
-function desired({ run, source }: Passage, original: Instance, live: LiveRequest): Promise<void> {
+function desired({ run, source }: TransferContext, original: Instance, live: LiveRequest): Promise<void> {
   return source.changeDisk(original, { ...original, spec: { ...original.spec, hold: run, live } });
 }
 
-function readReport({ run }: Passage, machine: Instance, { where }: Side): LiveReport | undefined {
+function readReport({ run }: TransferContext, machine: Instance, { where }: Side): LiveReport | undefined {
   const report = findLiveReport(machine, run);
   if (report?.state === 'Failed') throw new TransferRefused(`${where}: ${report.message ?? 'it has failed'}`);
   return report;

@@ -1,5 +1,5 @@
 import type { Instance } from '../../api/generated/instance.ts';
-import { isMereReplica, evaluateModes } from '../../api/link/replica.ts';
+import { isUnmodifiedReplica, evaluateModes } from '../../api/link/replica.ts';
 import { nameSource } from '../../api/storage/snapshot-source.ts';
 import {
   isAtRest,
@@ -11,50 +11,50 @@ import {
   type Origin,
 } from '../../reconcilers/transfer/evaluate-plan.ts';
 import { evaluateLive } from '../../reconcilers/transfer/live.ts';
-import { listPairs, TransferRefused, type Passage, type Phase } from './passage.ts';
+import { listPairs, TransferRefused, type TransferContext, type Phase } from './transfer-context.ts';
 
 const maxVolumes = 100;
 
 /** Finds the disks to transfer, and refuses a transfer that cannot succeed before anything is written. */
-export const plan: Phase = async (passage) => {
-  const { spec, status, source, target } = passage;
-  Object.assign(status, await requireModes(passage));
+export const plan: Phase = async (context) => {
+  const { spec, status, source, target } = context;
+  Object.assign(status, await requireModes(context));
   const origin = await source.readOriginOf(await source.getDisk(spec.of), spec);
   // After a demotion, an instance is copied without data loss only once it has stopped.
-  const busy = status.sourceSince === undefined ? undefined : await findBusy(passage, origin);
+  const busy = status.sourceSince === undefined ? undefined : await findBusy(context, origin);
   if (busy !== undefined) return { waitsFor: `instance ${busy.metadata.name} to stop ${source.where}` };
-  const originals = await readOriginals(passage, origin);
+  const originals = await readOriginals(context, origin);
   // Nothing is copied from a replica that has not run since it was replicated, because its data may be older than the
   // data that it would overwrite.
-  if (originals.some(({ found }) => isMereReplica(found, status.sourceSince))) return 'Tidying';
+  if (originals.some(({ found }) => isUnmodifiedReplica(found, status.sourceSince))) return 'Tidying';
   status.disks = originals.map(({ kind, name, found }) => ({ kind, name, uid: found.metadata.uid ?? '' }));
-  for (const [index, { copy }] of listPairs(passage).entries()) {
+  for (const [index, { copy }] of listPairs(context).entries()) {
     const [original, existing] = [originals[index]?.found, await target.getDisk(copy)];
     refuse(original && existing && evaluateExisting(spec, original, existing));
   }
-  if (spec.mode === 'Refresh') await requireUnmounted(passage);
+  if (spec.mode === 'Refresh') await requireUnmounted(context);
   return 'Preparing';
 };
 
 /** Returns an instance that may still write to the disks. A volume does not record its users, so all instances are checked. */
-async function findBusy({ spec, source }: Passage, origin: Origin): Promise<Instance | undefined> {
+async function findBusy({ spec, source }: TransferContext, origin: Origin): Promise<Instance | undefined> {
   const { instances } = spec.of.kind === 'Instance' ? origin : await source.readOrigin();
   return instances.find((one) => !isAtRest(one));
 }
 
 /** A mounted volume would get its new disk only when the instance next stops, and lose everything written until then. */
-async function requireUnmounted(passage: Passage): Promise<void> {
-  const there = await passage.target.readOrigin();
+async function requireUnmounted(context: TransferContext): Promise<void> {
+  const there = await context.target.readOrigin();
   const users = mapUsers({ ...there, instances: there.instances.filter((one) => !isAtRest(one)) });
-  for (const { copy } of listPairs(passage)) {
+  for (const { copy } of listPairs(context)) {
     const [user] = (copy.kind === 'StorageVolume' && users.get(copy.name)) || [];
     refuse(
-      user && `instance ${user} is running with volume ${copy.name} ${passage.target.where}; stop it first`,
+      user && `instance ${user} is running with volume ${copy.name} ${context.target.where}; stop it first`,
     );
   }
 }
 
-async function readOriginals({ spec, source }: Passage, origin: Origin) {
+async function readOriginals({ spec, source }: TransferContext, origin: Origin) {
   const volumes = listVolumesAlong(spec, origin);
   if (volumes.length > maxVolumes) refuse(`it has more than ${maxVolumes} volumes`);
   const originals = [];
@@ -69,13 +69,13 @@ async function readOriginals({ spec, source }: Passage, origin: Origin) {
 }
 
 /** Refuses if a volume was attached since planning, because the copy would wait for it forever. The next run plans again. */
-export function requireSameVolumes({ spec, status }: Passage, origin: Origin): void {
+export function requireSameVolumes({ spec, status }: TransferContext, origin: Origin): void {
   const planned = new Set(status.disks?.slice(1).map(({ name }) => name));
   const added = listVolumesAlong(spec, origin).find((name) => !planned.has(name));
   if (added !== undefined) refuse(`volume ${added} was attached to it during the transfer`);
 }
 
-export async function requireModes({ spec, source, target }: Passage) {
+export async function requireModes({ spec, source, target }: TransferContext) {
   const there = await target.readState();
   if (spec.mode !== 'Replicate') {
     if (there.mode === 'standby')

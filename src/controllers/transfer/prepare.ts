@@ -4,7 +4,7 @@ import { formatTimestamp } from '../../api/formats/timestamp.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import { profiles, snapshots } from '../../api/generated/resources.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
-import { isMereReplica, replicaOfAnnotation, standbySinceAnnotation } from '../../api/link/replica.ts';
+import { isUnmodifiedReplica, replicaOfAnnotation, standbySinceAnnotation } from '../../api/link/replica.ts';
 import { carryInstance, carryVolume, findRoot } from '../../reconcilers/transfer/carry-over.ts';
 import {
   isAtRest,
@@ -23,10 +23,10 @@ import {
   TransferRefused,
   waitFor,
   type Pair,
-  type Passage,
+  type TransferContext,
   type Phase,
   type Waiting,
-} from './passage.ts';
+} from './transfer-context.ts';
 import { requireModes, requireSameVolumes } from './plan.ts';
 import { resourceOf } from './side.ts';
 import { fitAddresses, requireCreatable, requireResolved } from './within-cluster.ts';
@@ -37,49 +37,49 @@ import { isGrantAwaited } from '../../api/instance/awaited-grant.ts';
 const carriedAnnotation = 'muster.dev/carried';
 
 /** Creates each copy with `spec.hold` and an empty disk, so that references, placement and quota are settled first. */
-export const prepare: Phase = async (passage) => {
-  const { spec, status, target } = passage;
-  await requireSameStandby(passage);
+export const prepare: Phase = async (context) => {
+  const { spec, status, target } = context;
+  await requireSameStandby(context);
   const waits: (Waiting | undefined)[] = [];
   let member = spec.member;
   let isRunning = false;
-  for (const pair of listPairs(passage)) {
-    const original = await requireOriginal(passage, pair);
+  for (const pair of listPairs(context)) {
+    const original = await requireOriginal(context, pair);
     if (isInstance(original)) {
-      await carryAlong(passage, original);
+      await carryAlong(context, original);
       isRunning = shouldRun(original);
     }
-    const copy = await ensureCopy(passage, pair, original, member);
-    if (isGrantAwaited(passage.stored, copy, passage.nowMs)) return waitFor('a grant', target, copy);
-    requireResolved(passage, copy);
-    requireCreatable(passage, copy);
-    if (copy.spec.hold !== passage.run) waits.push(await prepareExisting(passage, pair, original, copy));
+    const copy = await ensureCopy(context, pair, original, member);
+    if (isGrantAwaited(context.stored, copy, context.nowMs)) return waitFor('a grant', target, copy);
+    requireResolved(context, copy);
+    requireCreatable(context, copy);
+    if (copy.spec.hold !== context.run) waits.push(await prepareExisting(context, pair, original, copy));
     if (!isMade(copy)) waits.push(waitFor(`${describeDisk(copy)} to be created`, target, copy));
     // A new volume is created on the member of the existing instance.
     if (isInstance(copy) && copy.spec.hold === undefined) member = copy.status?.member;
   }
   const wait = chooseWait(waits);
   if (wait !== undefined) return wait;
-  status.passAt = formatTimestamp(passage.nowMs);
+  status.passAt = formatTimestamp(context.nowMs);
   // In a live move the disk is sent with the memory, and a snapshot would pause the VM.
   if (spec.live === true) return 'Snapshots';
   return spec.mode === 'Move' && !isRunning ? 'Stopping' : 'Copying';
 };
 
-export async function requireSameStandby(passage: Passage): Promise<void> {
-  const { targetSince } = await requireModes(passage);
-  if (targetSince !== passage.status.targetSince)
-    throw new TransferRefused(`the namespace was promoted ${passage.target.where} during the transfer`);
+export async function requireSameStandby(context: TransferContext): Promise<void> {
+  const { targetSince } = await requireModes(context);
+  if (targetSince !== context.status.targetSince)
+    throw new TransferRefused(`the namespace was promoted ${context.target.where} during the transfer`);
 }
 
 /**
  * Checks the volumes and copies the profiles of the original as it was just read, because its spec may have changed
  * during the transfer.
  */
-export async function carryAlong(passage: Passage, original: Instance): Promise<void> {
-  const origin = await passage.source.readOriginOf(original, passage.spec);
-  requireSameVolumes(passage, origin);
-  await carryProfiles(passage, original, origin);
+export async function carryAlong(context: TransferContext, original: Instance): Promise<void> {
+  const origin = await context.source.readOriginOf(original, context.spec);
+  requireSameVolumes(context, origin);
+  await carryProfiles(context, original, origin);
 }
 
 /**
@@ -87,30 +87,30 @@ export async function carryAlong(passage: Passage, original: Instance): Promise<
  * and networks.
  */
 async function carryProfiles(
-  passage: Passage,
+  context: TransferContext,
   original: Instance,
   { getProfile: theirs }: Origin,
 ): Promise<void> {
-  const { spec, target } = passage;
+  const { spec, target } = context;
   const ours = await target.readProfiles();
   for (const name of instanceProfiles(original.spec)) {
     const [wanted, existing] = [theirs(name), ours(name)];
     if (wanted === undefined) continue;
     if (existing === undefined) {
       const metadata = { name, annotations: { [carriedAnnotation]: 'true' } };
-      await target.create(profiles, { metadata, spec: fitAddresses(passage, wanted.spec) });
+      await target.create(profiles, { metadata, spec: fitAddresses(context, wanted.spec) });
     } else if (spec.mode === 'Replicate' && existing.metadata.annotations?.[carriedAnnotation] === 'true')
       await target.change(profiles, existing, { ...existing, spec: wanted.spec });
   }
 }
 
 async function ensureCopy(
-  passage: Passage,
+  context: TransferContext,
   pair: Pair,
   original: Disk,
   member: string | undefined,
 ): Promise<Disk> {
-  const { spec, status, run, stored, target } = passage;
+  const { spec, status, run, stored, target } = context;
   const existing = await target.getDisk(pair.copy);
   if (existing !== undefined) return existing;
   const { labels, annotations } = carryMarks(original.metadata);
@@ -122,7 +122,7 @@ async function ensureCopy(
   const copy = isInstance(original)
     ? {
         metadata,
-        spec: { ...fitAddresses(passage, await carrySpec(passage, original, destination)), ...begun },
+        spec: { ...fitAddresses(context, await carrySpec(context, original, destination)), ...begun },
       }
     : { metadata, spec: { ...carryVolume(original, destination), ...begun } };
   return target.create(resourceOf(original), copy);
@@ -130,39 +130,39 @@ async function ensureCopy(
 
 /** Saves the existing copy's own data in a snapshot, and resizes the copy to the original's current size. */
 async function prepareExisting(
-  passage: Passage,
+  context: TransferContext,
   pair: Pair,
   original: Disk,
   copy: Disk,
 ): Promise<Waiting | undefined> {
-  const { spec, status, target, run } = passage;
+  const { spec, status, target, run } = context;
   if ((spec.mode !== 'Refresh' && spec.mode !== 'Replicate') || copy.spec.hold !== undefined)
     throw new TransferRefused(
       `another client created ${describeDisk(copy)} ${target.where} during the transfer`,
     );
-  if (!isExpendable(passage, pair, copy) && isMade(copy)) {
+  if (!isExpendable(context, pair, copy) && isMade(copy)) {
     if (isInstance(copy) && !isAtRest(copy))
       return { waitsFor: `${describeDisk(copy)} to stop ${target.where}` };
-    const wait = await keepOverwritten(passage, pair, digestOf(status.targetSince ?? run, pair.original.uid));
+    const wait = await keepOverwritten(context, pair, digestOf(status.targetSince ?? run, pair.original.uid));
     if (wait !== undefined) return wait;
   }
   await (isInstance(copy)
-    ? sizeInstance(passage, original as Instance, copy)
-    : sizeVolume(passage, original as StorageVolume, copy)); // the original and its copy are of the same kind
+    ? sizeInstance(context, original as Instance, copy)
+    : sizeVolume(context, original as StorageVolume, copy)); // the original and its copy are of the same kind
   return undefined;
 }
 
 /** Whether an existing copy may be overwritten without a safety snapshot. Only a copy of this same original may be. */
-function isExpendable({ spec, status }: Passage, { original }: Pair, copy: Disk): boolean {
+function isExpendable({ spec, status }: TransferContext, { original }: Pair, copy: Disk): boolean {
   const { annotations = {} } = copy.metadata;
   if (annotations[replicaOfAnnotation] !== original.uid) return false;
   return spec.mode === 'Refresh'
     ? annotations[standbySinceAnnotation] === undefined
-    : isMereReplica(copy, status.targetSince);
+    : isUnmodifiedReplica(copy, status.targetSince);
 }
 
 async function keepOverwritten(
-  { target, warn }: Passage,
+  { target, warn }: TransferContext,
   { copy }: Pair,
   id: string,
 ): Promise<Waiting | undefined> {
@@ -185,7 +185,11 @@ async function keepOverwritten(
 }
 
 /** Sets only the root disk's size. The other settings change together with the disk. */
-async function sizeInstance({ target }: Passage, original: Instance, existing: Instance): Promise<void> {
+async function sizeInstance(
+  { target }: TransferContext,
+  original: Instance,
+  existing: Instance,
+): Promise<void> {
   const getProfile = await target.readProfiles();
   const [, wanted] = findRoot(carryInstance(original, { existing }, getProfile), getProfile) ?? [];
   const [name, root] = findRoot(existing.spec, getProfile) ?? [];
@@ -196,7 +200,7 @@ async function sizeInstance({ target }: Passage, original: Instance, existing: I
 }
 
 function sizeVolume(
-  { target }: Passage,
+  { target }: TransferContext,
   { spec: { size } }: StorageVolume,
   existing: StorageVolume,
 ): Promise<void> {

@@ -23,7 +23,13 @@ import { apply } from './apply.ts';
 import { fetchDisks, fetchHistory } from './fetch-disks.ts';
 import { handOver, requireHeld, stop, tidy } from './hand-over.ts';
 import { moveLive } from './move-live.ts';
-import { TransferRefused, type Passage, type Phase, type PhaseName, type Waiting } from './passage.ts';
+import {
+  TransferRefused,
+  type TransferContext,
+  type Phase,
+  type PhaseName,
+  type Waiting,
+} from './transfer-context.ts';
 import { plan } from './plan.ts';
 import { prepare } from './prepare.ts';
 import { Side, type Clusters } from './side.ts';
@@ -86,17 +92,17 @@ async function reconcile(
 
   const status = (draft.status ??= {});
   const wait = begin(stored, status) ? undefined : await advance(tools, stored, status, signal);
-  const saying = advise(describe(status, wait), stored);
-  reportCondition(stored.metadata, status, readyCondition, saying, clock.now());
+  const conditionText = advise(describe(status, wait), stored);
+  reportCondition(stored.metadata, status, readyCondition, conditionText, clock.now());
   await write();
   if (status.phase !== stored.status?.phase) return announce(tools, stored, status);
   if (wait !== undefined)
-    return { recheckMs: wait.isTrouble ? troubleRecheckMs : findPauseMs(status, clock.now()) };
-  return restAfter(saying, status);
+    return { recheckMs: wait.isProblem ? troubleRecheckMs : findPauseMs(status, clock.now()) };
+  return restAfter(conditionText, status);
 }
 
-function restAfter(saying: ConditionText, status: TransferStatus): WorkResult | undefined {
-  const recheckMs = recheckStalledMs(saying, status);
+function restAfter(conditionText: ConditionText, status: TransferStatus): WorkResult | undefined {
+  const recheckMs = recheckStalledMs(conditionText, status);
   return recheckMs === undefined ? undefined : { recheckMs };
 }
 
@@ -139,7 +145,7 @@ async function advance(
 ): Promise<Waiting | undefined> {
   const { spec } = stored;
   const { namespace = 'default' } = stored.metadata;
-  const passage: Passage = {
+  const context: TransferContext = {
     stored,
     spec,
     status,
@@ -156,16 +162,16 @@ async function advance(
     warn: (reason, message) => events.record(stored, 'Warning', reason, message),
   };
   try {
-    const next = await phases[status.phase ?? 'Pending']?.(passage);
+    const next = await phases[status.phase ?? 'Pending']?.(context);
     if (typeof next !== 'string') return next;
-    if (next === 'HandingOver') await requireHeld(passage);
+    if (next === 'HandingOver') await requireHeld(context);
     status.phase = next;
     return undefined;
   } catch (error) {
     signal.throwIfAborted();
     if (isApiError(error, 'AlreadyExists', 'Conflict')) return { waitsFor: 'a concurrent change' };
     const message = briefLine(describeError(error), longestMessage);
-    if (!isLasting(error, status)) return { waitsFor: `a retry after: ${message}`, isTrouble: true };
+    if (!isLasting(error, status)) return { waitsFor: `a retry after: ${message}`, isProblem: true };
     Object.assign(status, { phase: 'Tidying', failure: message });
     return undefined;
   }
@@ -185,12 +191,17 @@ function describe({ phase = 'Pending', failure }: TransferStatus, wait: Waiting 
   if (phase === 'Failed') return { status: 'False', reason: phase, message: failure ?? '', isStalled: true };
   const words = [failure, wait && `waiting for ${wait.waitsFor}`].filter((word) => word !== undefined);
   const message = briefLine(words.join('; '), 2 * longestMessage);
-  return { status: 'False', reason: wait?.isTrouble === true ? 'Retrying' : phase, message };
+  return { status: 'False', reason: wait?.isProblem === true ? 'Retrying' : phase, message };
 }
 
-function advise(saying: ConditionText, { metadata: { namespace = 'default' } }: Transfer): ConditionText {
-  const advice = adviseOnRights(saying.message, namespace);
-  return advice === undefined ? saying : { ...saying, message: `${saying.message}; ${advice}` };
+function advise(
+  conditionText: ConditionText,
+  { metadata: { namespace = 'default' } }: Transfer,
+): ConditionText {
+  const advice = adviseOnRights(conditionText.message, namespace);
+  return advice === undefined
+    ? conditionText
+    : { ...conditionText, message: `${conditionText.message}; ${advice}` };
 }
 
 function announce(

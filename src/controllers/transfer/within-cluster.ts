@@ -3,10 +3,13 @@ import type { InstanceSpec } from '../../api/generated/instance.ts';
 import type { Snapshot } from '../../api/generated/snapshot.ts';
 import { withoutAddresses } from '../../api/instance/without-history.ts';
 import { isMade, describeDisk, type Disk } from '../../reconcilers/transfer/evaluate-plan.ts';
-import { TransferRefused, type Passage } from './passage.ts';
+import { TransferRefused, type TransferContext } from './transfer-context.ts';
 
 /** Within one cluster the copy exists beside its original, so it cannot have the same reserved addresses. */
-export function fitAddresses<T extends Pick<InstanceSpec, 'devices'>>({ spec }: Passage, carried: T): T {
+export function fitAddresses<T extends Pick<InstanceSpec, 'devices'>>(
+  { spec }: TransferContext,
+  carried: T,
+): T {
   return spec.targetNamespace === undefined ? carried : withoutAddresses(carried, () => true);
 }
 
@@ -14,7 +17,7 @@ export function fitAddresses<T extends Pick<InstanceSpec, 'devices'>>({ spec }: 
 const transientReasons: readonly string[] = ['ProfileNotFound', 'StorageVolumeNotFound'];
 
 /** Fails the transfer if the target namespace lacks a network, an ACL or a grant that the copy needs. */
-export function requireResolved({ spec, target }: Passage, copy: Disk): void {
+export function requireResolved({ spec, target }: TransferContext, copy: Disk): void {
   const resolved = findCondition(copy.status, 'Resolved');
   if (spec.targetNamespace === undefined || resolved?.status !== 'False') return;
   if (!transientReasons.includes(resolved.reason))
@@ -22,7 +25,7 @@ export function requireResolved({ spec, target }: Passage, copy: Disk): void {
 }
 
 /** Fails the transfer if the member cannot create the disk of the copy, as with a size in a pool without quotas. */
-export function requireCreatable({ spec, target }: Passage, copy: Disk): void {
+export function requireCreatable({ spec, target }: TransferContext, copy: Disk): void {
   const stalled = findCondition(copy.status, 'Stalled');
   if (spec.targetNamespace === undefined || stalled?.status !== 'True' || isMade(copy)) return;
   if (!transientReasons.includes(stalled.reason))
@@ -30,7 +33,7 @@ export function requireCreatable({ spec, target }: Passage, copy: Disk): void {
 }
 
 /** Fails the transfer if a snapshot that it waits for has failed for good, so that the original is released. */
-export function requireNotStalled({ spec }: Passage, { metadata, status }: Snapshot): void {
+export function requireNotStalled({ spec }: TransferContext, { metadata, status }: Snapshot): void {
   if (spec.targetNamespace === undefined || !isTrue(status, 'Stalled')) return;
   throw new TransferRefused(
     `snapshot ${metadata.name} failed: ${findCondition(status, 'Stalled')?.message ?? ''}`,

@@ -1,7 +1,7 @@
 import type { Instance } from '../../api/generated/instance.ts';
 import { storageVolumes } from '../../api/generated/resources.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
-import { isOtherName } from '../../api/placement/is-heir-of.ts';
+import { isOtherName } from '../../api/placement/is-renamed-from.ts';
 import { isOnOrBoundFor } from '../../api/placement/move.ts';
 import { claimOfVolume, type Claim } from '../../api/placement/reservations.ts';
 import { keyOf } from '../../api/resource.ts';

@@ -14,7 +14,7 @@ import { cephName, findCephLoss, usesManagedCeph } from '../../api/storage/ceph.
 import { poolHas } from '../../api/storage/driver-capabilities.ts';
 import type { Clock } from '../../base/clock.ts';
 import { isDeleting } from '../../reconcilers/finalizers.ts';
-import type { FailureDeps } from '../../reconcilers/healing/foresee-failure.ts';
+import type { FailureDeps } from '../../reconcilers/healing/predict-failure.ts';
 import { evaluateHealable, type HealableFacts, wantsHealing } from '../../reconcilers/healing/healable.ts';
 import type { Workload } from '../../reconcilers/healing/survival.ts';
 import { poolsOf, volumesOf } from '../../reconcilers/instance/devices.ts';

@@ -101,17 +101,17 @@ export function onUserCount<T extends KubernetesObject>(
   return mergeKeys(shared.inWindows(recountMs, clock), others.inWindows(quietMs, clock));
 }
 
-export interface Relief<S extends KubernetesObject, T extends KubernetesObject> {
+export interface UnblockingChange<S extends KubernetesObject, T extends KubernetesObject> {
   readonly when: (change: InformerChange<S>) => boolean;
   readonly waits: (target: T) => boolean;
 }
 
 /** Keys of the waiting targets, whenever a change may have unblocked them. They are listed once per burst of changes. */
-export function onRelief<S extends KubernetesObject, T extends KubernetesObject>(
+export function onUnblocked<S extends KubernetesObject, T extends KubernetesObject>(
   source: Informer<S>,
   targets: Informer<T>,
   clock: Clock,
-  { when, waits }: Relief<S, T>,
+  { when, waits }: UnblockingChange<S, T>,
 ): KeyStream {
   return burstKeys(source, when, () => targets.list().filter(waits).map(keyOf), { quietMs, clock });
 }

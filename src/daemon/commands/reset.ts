@@ -9,7 +9,7 @@ import { clearDataDir } from '../data-dir-entries.ts';
 import { lockDataDir } from '../../membership/files/lock.ts';
 import { OperatorError } from '../../base/operator-error.ts';
 import { askStanding } from '../../membership/standing/ask-standing.ts';
-import { ExpelledError } from '../../membership/standing/expelled-error.ts';
+import { MemberRemovedError } from '../../membership/standing/member-removed-error.ts';
 import { decideStart } from '../../membership/standing/evaluate-standing.ts';
 import { openHost } from '../open-host.ts';
 import { report } from '../report.ts';
@@ -24,7 +24,7 @@ export interface ResetFlags {
 const resetLimitMs = 300_000;
 
 /** After a graceful removal, resets the host to its state before it joined. Returns the error to exit with. */
-export async function resetReleased(flags: ResetFlags, expelled: ExpelledError): Promise<Error> {
+export async function resetReleased(flags: ResetFlags, expelled: MemberRemovedError): Promise<Error> {
   const dataDir = describeDataDir(flags.dataDir);
   const logger = createLogger({ level: flags.logLevel, name: 'musterd' }).child({ part: 'reset' });
   try {
@@ -36,7 +36,7 @@ export async function resetReleased(flags: ResetFlags, expelled: ExpelledError):
   }
   const advice =
     'This host is clean, and can join again with a new token ("muster cluster add NAME" on a member, "musterd join" here)';
-  return new ExpelledError(expelled.because, advice);
+  return new MemberRemovedError(expelled.because, advice);
 }
 
 /** `musterd reset`: cleans a host after a forced removal, or removes the last member of a cluster. */

@@ -1,6 +1,6 @@
 import { clusters, members } from '../../api/generated/resources.ts';
 import { reconcileAddresses } from '../../membership/addresses/reconcile-addresses.ts';
-import type { AddressesDeps } from '../../membership/addresses/whereabouts.ts';
+import type { AddressesDeps } from '../../membership/addresses/member-endpoints.ts';
 import { reconcileKubeconfig } from '../../membership/addresses/reconcile-kubeconfig.ts';
 import type { KubeconfigEditor } from '../../membership/files/kubeconfig-file.ts';
 import { reconcileName } from '../../membership/renaming/reconcile-name.ts';

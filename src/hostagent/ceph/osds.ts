@@ -9,7 +9,7 @@ import { HostError, isHostError } from '../exec/host-error.ts';
 import { readText } from '../exec/read-text.ts';
 import { writeFileAtomic } from '../exec/write-file-atomic.ts';
 import { createPoolFiles } from '../storage/pool-files.ts';
-import { findContent } from '../storage/pool-ground.ts';
+import { findContent } from '../storage/backing-store.ts';
 import { askCeph, askCephJson, placeOf, runLocally, type CephTools } from './ceph-tools.ts';
 import type { Daemon } from './daemons.ts';
 import { formatKeyring } from './format-config.ts';

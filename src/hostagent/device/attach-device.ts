@@ -1,7 +1,7 @@
 import type {
   Attachment,
   DeviceDriver,
-  DeviceTrouble,
+  DeviceProblem,
   ResolvedDevice,
   ResolvedDisk,
   ResolvedNode,
@@ -23,7 +23,7 @@ export function attachDevice(
   drivers: DeviceDrivers,
   device: ResolvedDevice,
   signal: AbortSignal,
-): Promise<readonly Attachment[] | DeviceTrouble> {
+): Promise<readonly Attachment[] | DeviceProblem> {
   switch (device.type) {
     case 'disk':
       return drivers.disk.attach(device, signal);
@@ -40,6 +40,6 @@ export function attachDevice(
   }
 }
 
-export function isTrouble(answer: readonly Attachment[] | DeviceTrouble): answer is DeviceTrouble {
+export function isProblem(answer: readonly Attachment[] | DeviceProblem): answer is DeviceProblem {
   return 'reason' in answer;
 }

@@ -6,7 +6,7 @@ import { withManagedConfig } from '../ceph/format-config.ts';
 import { describeCephFuse, describeMachineFuse, locateInCephfs } from '../storage/ceph/fs/ceph-fuse.ts';
 import { volumesDirectory } from '../storage/pool-files.ts';
 import { volumeIdOf } from '../volume/volume-id.ts';
-import type { DeviceTrouble, ResolvedDisk } from './driver.ts';
+import type { DeviceProblem, ResolvedDisk } from './driver.ts';
 import { resolveVolume } from './volume.ts';
 
 interface CephfsVolume {
@@ -22,7 +22,7 @@ export function resolveCephfsVolume(
   id: string,
   disk: InstanceDeviceDisk,
   { volume, pool, isMachine, cephConfigFile }: CephfsVolume,
-): DeviceTrouble | ResolvedDisk {
+): DeviceProblem | ResolvedDisk {
   const found = resolveVolume(id, disk, volume);
   if ('reason' in found) return found;
   if (found.spec.type !== 'directory')

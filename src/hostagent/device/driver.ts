@@ -7,11 +7,11 @@ import type { NetworkHost } from '../network/driver.ts';
  */
 export interface DeviceDriver<Device extends ResolvedDevice> {
   /** Called before a start or a hot-plug. Idempotent. */
-  attach(device: Device, signal: AbortSignal): Promise<readonly Attachment[] | DeviceTrouble>;
+  attach(device: Device, signal: AbortSignal): Promise<readonly Attachment[] | DeviceProblem>;
 }
 
 /** A problem that another object or the user must fix before the device can be attached. */
-export interface DeviceTrouble {
+export interface DeviceProblem {
   readonly reason: string;
   readonly message: string;
 }

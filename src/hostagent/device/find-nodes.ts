@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import type { InstanceDevice, InstanceDeviceUsb } from '../../api/generated/instance.ts';
 import { grantsGpu, grantsUsb, type HostAccess } from '../../api/instance/host-access.ts';
 import { matchesHardware } from '../../api/instance/matches-hardware.ts';
-import type { DeviceTrouble, ResolvedNode } from './driver.ts';
+import type { DeviceProblem, ResolvedNode } from './driver.ts';
 import { listGpus, listUsbDevices, type Hardware } from './hardware.ts';
 import { resolveNode } from './node.ts';
 
@@ -12,7 +12,7 @@ type Grants = Pick<HostAccess, 'gpus' | 'usb'>;
 export interface FoundNodes {
   readonly nodes: readonly ResolvedNode[];
   /** Reports the first required device that is missing. */
-  readonly trouble?: DeviceTrouble | undefined;
+  readonly trouble?: DeviceProblem | undefined;
 }
 
 /** Whether a device resolves to whatever matching hardware the host currently has, rather than to one fixed node. */
@@ -30,7 +30,7 @@ export async function findNodes(
   root = '/',
 ): Promise<FoundNodes> {
   const byPath = new Map<string, ResolvedNode>();
-  let trouble: DeviceTrouble | undefined;
+  let trouble: DeviceProblem | undefined;
   for (const [name, device] of devices) {
     const nodes = (await listWanted(device, grants, root)).filter(({ spec }) =>
       existsSync(join(root, spec.source)),

@@ -5,7 +5,7 @@ import type { NetworkSpec } from '../network/driver.ts';
 import type { NetworkDrivers } from '../network/network-agent.ts';
 import { planNetwork } from '../network/plan.ts';
 import type { ReconcilePolicies } from '../network/policy-reconciler.ts';
-import type { Nic, DeviceDriver, DeviceTrouble, ResolvedNic } from './driver.ts';
+import type { Nic, DeviceDriver, DeviceProblem, ResolvedNic } from './driver.ts';
 import { attachmentOf } from './nic.ts';
 import { containsSubnet } from '../../base/net/subnets.ts';
 import type { Network } from '../../api/generated/network.ts';
@@ -13,7 +13,7 @@ import { spansMembers } from '../../api/network/network.ts';
 
 export interface NicDriver extends DeviceDriver<ResolvedNic> {
   /** Reserves the NIC's addresses on its network. Throws `InUse` if another NIC has one of them. */
-  takeAddresses(nic: Nic, signal: AbortSignal): Promise<DeviceTrouble | undefined>;
+  takeAddresses(nic: Nic, signal: AbortSignal): Promise<DeviceProblem | undefined>;
   /** Returns the IP addresses that the NIC has on a managed network, whether or not it reserves them. */
   listAssigned(nic: Nic): Promise<readonly string[]>;
 }
@@ -73,7 +73,7 @@ export function createNicDriver(
 function findOutside(
   { metadata, spec, status }: Network,
   address: string | undefined,
-): DeviceTrouble | undefined {
+): DeviceProblem | undefined {
   const subnet = status?.ipv4Address;
   if (
     spec.type !== 'bridge' ||
@@ -86,6 +86,6 @@ function findOutside(
   return { reason: 'AddressOutside', message };
 }
 
-function notReady(message: string): DeviceTrouble {
+function notReady(message: string): DeviceProblem {
   return { reason: 'NetworkNotReady', message };
 }

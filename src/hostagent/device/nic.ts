@@ -13,7 +13,7 @@ import { isParentType, parentOn } from '../../api/network/parent-network.ts';
 import type { NetworkHost } from '../network/driver.ts';
 import { networkLabel } from '../network/names.ts';
 import { describeNic, wireToParent } from '../network/parent/describe-nic.ts';
-import type { DeviceTrouble, NicAttachment, NicSpec, ResolvedNic } from './driver.ts';
+import type { DeviceProblem, NicAttachment, NicSpec, ResolvedNic } from './driver.ts';
 import { describeUnserved, isServed, withPort } from './with-port.ts';
 
 export function resolveNic(
@@ -23,7 +23,7 @@ export function resolveNic(
   network: Network,
   port: NetworkPort | undefined,
   memberName: string,
-): DeviceTrouble | ResolvedNic {
+): DeviceProblem | ResolvedNic {
   // A NIC on a parent interface is validated later, when it is attached. If such a NIC becomes invalid while its instance
   // runs, it is therefore unplugged first, and only then rejected.
   const trouble = isParentType(network.spec.type)
@@ -51,7 +51,7 @@ export function resolveNic(
   return { type: 'nic', network, spec, host };
 }
 
-function findUnserved(nic: InstanceDeviceNic, network: Network): DeviceTrouble | undefined {
+function findUnserved(nic: InstanceDeviceNic, network: Network): DeviceProblem | undefined {
   // VLAN 1 is the untagged one.
   if ((nic.vlan ?? 1) !== 1 || (nic.taggedVlans ?? []).length > 0) {
     const message = `network ${nic.network} does not support VLANs: its gateway, DHCP and DNS are untagged; use a network of type host-bridge or macvlan`;
@@ -70,7 +70,7 @@ function findUnserved(nic: InstanceDeviceNic, network: Network): DeviceTrouble |
   return undefined;
 }
 
-function findDenied(instance: Instance, nic: InstanceDeviceNic, network: Network): DeviceTrouble | undefined {
+function findDenied(instance: Instance, nic: InstanceDeviceNic, network: Network): DeviceProblem | undefined {
   const { namespace = defaultNamespace } = instance.metadata;
   if (!admitsNamespace(network, namespace))
     return { reason: 'NotAllowed', message: describeNotAdmitted(network, namespace) };
@@ -90,7 +90,7 @@ function findAwaited(
   instance: Instance,
   nic: InstanceDeviceNic,
   network: Network,
-): DeviceTrouble | undefined {
+): DeviceProblem | undefined {
   if (network.spec.type !== 'bridge' || spansMembers(network)) return undefined;
   const address = [nic.ipv4Address, nic.ipv6Address].find(
     (one) => one !== undefined && awaitsAddress(instance, nic.network, one),

@@ -1,6 +1,6 @@
 import type { InstanceDeviceProxy } from '../../api/generated/instance.ts';
 import { parseProxyAddress } from '../../api/instance/proxy-address.ts';
-import type { Nic, DeviceDriver, DeviceTrouble, ProxySpec, ResolvedProxy } from './driver.ts';
+import type { Nic, DeviceDriver, DeviceProblem, ProxySpec, ResolvedProxy } from './driver.ts';
 import type { NicDriver } from './nic-driver.ts';
 import { buildNatRules } from './proxy-nat.ts';
 
@@ -12,8 +12,8 @@ export function resolveProxy(
   id: string,
   { bind, connect, listen, mode, nat, proxyProtocol }: InstanceDeviceProxy,
   nics: readonly Nic[],
-): DeviceTrouble | ResolvedProxy {
-  const refuse = (problem: string): DeviceTrouble => ({
+): DeviceProblem | ResolvedProxy {
+  const refuse = (problem: string): DeviceProblem => ({
     reason: 'InvalidProxy',
     message: `the proxy from ${listen} to ${connect}: ${problem}`,
   });

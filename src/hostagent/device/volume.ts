@@ -1,7 +1,7 @@
 import { findCondition } from '../../api/conditions.ts';
 import type { InstanceDeviceDisk } from '../../api/generated/instance.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
-import type { DeviceTrouble, DriveSpec, ResolvedDisk, ResolvedForMachine } from './driver.ts';
+import type { DeviceProblem, DriveSpec, ResolvedDisk, ResolvedForMachine } from './driver.ts';
 
 /** Resolves a disk device that refers to a volume on this member. */
 export function resolveVolume(
@@ -9,7 +9,7 @@ export function resolveVolume(
   { path = '', readOnly, volume: name = '' }: InstanceDeviceDisk,
   volume: StorageVolume | undefined,
   device = name,
-): ResolvedDisk | ResolvedForMachine | (DeviceTrouble & { readonly kind: 'blocked' }) {
+): ResolvedDisk | ResolvedForMachine | (DeviceProblem & { readonly kind: 'blocked' }) {
   const base = volume?.status?.path;
   const ready = findCondition(volume?.status, 'Ready');
   if (base === undefined || ready?.status !== 'True') {
@@ -42,10 +42,10 @@ export function findVolumeMisuse(
   { path }: InstanceDeviceDisk,
   volume: StorageVolume | undefined,
   isMachine: boolean,
-): DeviceTrouble | undefined {
+): DeviceProblem | undefined {
   if (volume === undefined) return undefined;
   const { contentType = 'filesystem' } = volume.spec;
-  const refuse = (rule: string): DeviceTrouble => ({
+  const refuse = (rule: string): DeviceProblem => ({
     reason: 'WrongContentType',
     message: `volume ${volume.metadata.name} has the content type ${contentType}: ${rule}`,
   });

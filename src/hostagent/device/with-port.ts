@@ -5,7 +5,7 @@ import { spansMembers } from '../../api/network/network.ts';
 import { canonicalIp } from '../../base/net/canonical-ip.ts';
 import { containsSubnet } from '../../base/net/subnets.ts';
 import type { NetworkHost } from '../network/driver.ts';
-import type { DeviceTrouble } from './driver.ts';
+import type { DeviceProblem } from './driver.ts';
 
 /**
  * On a network that spans members, replaces the NIC's requested addresses with those allocated in its
@@ -48,7 +48,7 @@ export function isServed(desired: NetworkHost, host: NetworkHost, { status }: Ne
   );
 }
 
-export function describeUnserved({ metadata }: Network, port: NetworkPort | undefined): DeviceTrouble {
+export function describeUnserved({ metadata }: Network, port: NetworkPort | undefined): DeviceProblem {
   const allocated = findCondition(port?.status, 'Allocated');
   return allocated?.status === 'False'
     ? { reason: allocated.reason, message: allocated.message }

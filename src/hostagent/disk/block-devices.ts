@@ -4,7 +4,7 @@ import { systemCodeOf } from '../../base/system-code-of.ts';
 import type { CommandRunner } from '../exec/command.ts';
 import { HostError } from '../exec/host-error.ts';
 import { createPoolFiles } from '../storage/pool-files.ts';
-import { blankDisk } from '../storage/pool-ground.ts';
+import { blankDisk } from '../storage/backing-store.ts';
 
 /** A device in the output of `lsblk --json`. */
 export interface BlockDevice {

@@ -10,7 +10,7 @@ import { listLinks } from '../network/list-links.ts';
 import { createRecordStore } from '../record-store.ts';
 import type { PoolRecord } from '../storage/pool-agent.ts';
 import { createPoolFiles } from '../storage/pool-files.ts';
-import { findContent } from '../storage/pool-ground.ts';
+import { findContent } from '../storage/backing-store.ts';
 import { isBusy, listDevices, readOsdLabel, type BlockDevice } from './block-devices.ts';
 
 type Looker = Pick<Host, 'ceph' | 'commands' | 'places'>;

@@ -13,7 +13,7 @@ import { HostError, hostErrorFrom } from '../exec/host-error.ts';
 import { listDirectory } from '../exec/list-directory.ts';
 import { writeFileAtomic } from '../exec/write-file-atomic.ts';
 import type { VolumeImage } from '../storage/driver.ts';
-import { isHostTrouble } from './is-host-trouble.ts';
+import { isHostFailure } from './is-host-failure.ts';
 import { checkSplit } from './check-split.ts';
 import { detectCompression } from './compression.ts';
 import { readImageMetadata, type ImageMetadata } from './image-metadata.ts';
@@ -190,7 +190,7 @@ async function receive(
         ? ofPlainDisk
         : await readImageMetadata(deps.commands, described, signal).catch((error: unknown) => {
             if (!(error instanceof HostError) || error.failed?.exitCode === undefined) throw error;
-            if (isHostTrouble(error.failed.stderrTail)) throw error;
+            if (isHostFailure(error.failed.stderrTail)) throw error;
             const [said = ''] = error.failed.stderrTail.split('\n');
             throw new HostError(
               'NotSupported',

@@ -11,7 +11,7 @@ import { exportedAnnotation } from '../../api/storage/snapshot-content.ts';
 import { describeError } from '../../base/describe-error.ts';
 import { createDeadline, type Deadline } from '../../base/deadline.ts';
 import type { Informer } from '../../runtime/informer.ts';
-import { outlastElection } from '../../runtime/outlast-election.ts';
+import { retryDuringElection } from '../../runtime/retry-during-election.ts';
 import type { WorkResult } from '../../runtime/work-queue.ts';
 import { retryOnConflict } from '../../runtime/retry-on-conflict.ts';
 import type { AgentTools } from '../agent-tools.ts';
@@ -202,7 +202,7 @@ async function bring(
     );
     const message = `imported from ${source.description}, ${image.sizeBytes} bytes`;
     // Retry the report through a leader election, because an upload cannot be repeated if the import fails.
-    await outlastElection(() => report(deps, stored, image, message, signal));
+    await retryDuringElection(() => report(deps, stored, image, message, signal));
     failures.delete(keyOf(stored));
     source.settle?.();
   } catch (error) {

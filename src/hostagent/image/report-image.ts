@@ -3,7 +3,7 @@ import { images as resource } from '../../api/generated/resources.ts';
 import { importerOf } from '../../api/image/image-source.ts';
 import { withEntries } from '../../api/member-report.ts';
 import { describeError } from '../../base/describe-error.ts';
-import { commitDraft, say, type AgentTools } from '../agent-tools.ts';
+import { commitDraft, setAgentCondition, type AgentTools } from '../agent-tools.ts';
 import { reportEntry } from '../report-entry.ts';
 import type { StoredImage } from './image-store.ts';
 import { isSameMessage } from '../../api/shown-text.ts';
@@ -39,7 +39,7 @@ export async function report(
   part: ImageStatusMember | undefined,
   image: StoredImage | undefined,
   signal: AbortSignal,
-  imported?: Parameters<typeof say>[3],
+  imported?: Parameters<typeof setAgentCondition>[3],
 ): Promise<Image> {
   const isFirst = image !== undefined && stored.status?.digest === undefined;
   // The importer writes other fields too, and needs the new resourceVersion for that.
@@ -48,7 +48,7 @@ export async function report(
   const draft = withEntries(structuredClone(stored), new Map([[deps.memberName, part]]));
   const status = (draft.status ??= {});
   if (isFirst) Object.assign(status, describeContent(image));
-  if (imported !== undefined) say(draft, status, 'Imported', imported, deps.clock.now());
+  if (imported !== undefined) setAgentCondition(draft, status, 'Imported', imported, deps.clock.now());
   return commitDraft(deps, resource, stored, draft, signal);
 }
 

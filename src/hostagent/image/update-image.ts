@@ -8,7 +8,7 @@ import { keyOf } from '../../api/resource.ts';
 import { createDeadline } from '../../base/deadline.ts';
 import { describeError } from '../../base/describe-error.ts';
 import { retryOnConflict } from '../../runtime/retry-on-conflict.ts';
-import { commitDraft, say } from '../agent-tools.ts';
+import { commitDraft, setAgentCondition } from '../agent-tools.ts';
 import type { ReportProgress } from '../jobs.ts';
 import { readImageQuota } from './image-quota.ts';
 import type { StoredImage } from './image-store.ts';
@@ -35,7 +35,7 @@ export async function updateImage(deps: UpdateDeps, stored: Image, signal: Abort
   const message = jobs.find(request);
   if (message !== undefined) {
     const draft = structuredClone(stored);
-    say(
+    setAgentCondition(
       draft,
       (draft.status ??= {}),
       'UpToDate',
@@ -62,30 +62,38 @@ async function bringNewest(
   using deadline = createDeadline(clock, longestImportMs, `updating from ${nameSource(stored)}`, signal);
   using arrival = holdArrival(arrivals);
   let newer: StoredImage | undefined;
-  let saying: ConditionText;
+  let conditionText: ConditionText;
   let updateRejected: boolean | undefined;
   try {
     const checkSize = renewWithSize(deadline, await readImageQuota(deps.clusterApi, stored, deadline.signal));
     const source = await openSource(stored, undefined, notify, deadline.signal);
     if (source.digest !== stored.status?.digest)
       newer = await addImage(deps, stored, { ...arrival.watch(source), checkSize }, deadline.signal);
-    saying = {
+    conditionText = {
       status: 'True',
       reason: newer === undefined ? 'Newest' : 'Updated',
       message: `it is ${source.description}`,
     };
   } catch (error) {
     signal.throwIfAborted();
-    saying = { status: 'False', reason: 'UpdateFailed', message: describeError(error) };
+    conditionText = { status: 'False', reason: 'UpdateFailed', message: describeError(error) };
     updateRejected = error instanceof PermanentFailure;
   }
-  if ((await report(deps, stored, { saying, newer, updateRejected }, signal)) && saying.reason !== 'Newest') {
-    events.record(stored, saying.status === 'True' ? 'Normal' : 'Warning', saying.reason, saying.message);
+  if (
+    (await report(deps, stored, { conditionText, newer, updateRejected }, signal)) &&
+    conditionText.reason !== 'Newest'
+  ) {
+    events.record(
+      stored,
+      conditionText.status === 'True' ? 'Normal' : 'Warning',
+      conditionText.reason,
+      conditionText.message,
+    );
   }
 }
 
 interface UpdateResult {
-  readonly saying: ConditionText;
+  readonly conditionText: ConditionText;
   readonly newer: StoredImage | undefined;
   readonly updateRejected: boolean | undefined;
 }
@@ -94,7 +102,7 @@ interface UpdateResult {
 async function report(
   deps: UpdateDeps,
   { metadata, spec }: Image,
-  { saying, newer, updateRejected }: UpdateResult,
+  { conditionText, newer, updateRejected }: UpdateResult,
   signal: AbortSignal,
 ): Promise<boolean> {
   const { clock, clusterApi, memberName } = deps;
@@ -114,7 +122,7 @@ async function report(
       // The other members have the old version. They fetch the new one from here, and then add their entries again.
       ...(newer && { ...describeContent(newer), members: [{ name: memberName, state: 'Ready' }] }),
     };
-    say(draft, draft.status, 'UpToDate', saying, clock.now());
+    setAgentCondition(draft, draft.status, 'UpToDate', conditionText, clock.now());
     await commitDraft(deps, resource, current, draft, signal);
     return true;
   });

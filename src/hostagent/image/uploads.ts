@@ -15,7 +15,7 @@ export interface Uploads {
   subscribe(offered: (key: string) => void): void;
 }
 
-const patienceMs = 30_000;
+const timeoutMs = 30_000;
 
 export function createUploads(clock: Clock): Uploads {
   const offers = new Map<string, { readonly source: ImageSource; readonly keep: () => void }>();
@@ -37,7 +37,7 @@ export function createUploads(clock: Clock): Uploads {
       };
       const keep = (): void => {
         cancel?.();
-        cancel = clock.after(patienceMs, expire);
+        cancel = clock.after(timeoutMs, expire);
       };
       const offered = { source: { ...source, settle }, keep };
       offers.set(key, offered);

@@ -2,13 +2,13 @@ import assert from 'node:assert/strict';
 import type { Instance } from '../../api/generated/instance.ts';
 import { findStartBlocker } from '../../api/instance/start-blocker.ts';
 import { uidOf } from '../agent-tools.ts';
-import type { DeviceSpec, DeviceTrouble, Attachment } from '../device/driver.ts';
+import type { DeviceSpec, DeviceProblem, Attachment } from '../device/driver.ts';
 import type { InstanceStep } from './driver.ts';
 import type { Uses, Watches } from './instance-tools.ts';
 import type { Pass } from './pass.ts';
 import { type PlannedStep, killedMessage } from './plan.ts';
 import { expandPresent } from '../../api/instance/expand-instance.ts';
-import { attachDevice, isTrouble, type DeviceDrivers } from '../device/attach-device.ts';
+import { attachDevice, isProblem, type DeviceDrivers } from '../device/attach-device.ts';
 import { writeTemplates, type TemplateDeps } from '../image/template/write-templates.ts';
 import { prepareSeed, type SeedDeps } from './cloud-init/prepare-seed.ts';
 import { hasEndedByItself } from './plan-with-restarts.ts';
@@ -37,7 +37,7 @@ type PrepareStepDeps = DependencyDeps &
  * throws the first failure. A live change that fails does not block the others.
  */
 export async function applyPlan(deps: ApplyPlanDeps, pass: Pass, signal: AbortSignal): Promise<boolean> {
-  const troubles: DeviceTrouble[] = [];
+  const troubles: DeviceProblem[] = [];
   const failures: unknown[] = [];
   const failedDevices = new Set<string>();
   for (const planned of pass.plan.steps) {
@@ -135,7 +135,7 @@ async function prepareStep(
   pass: Pass,
   planned: PlannedStep,
   signal: AbortSignal,
-): Promise<DeviceTrouble | InstanceStep | undefined> {
+): Promise<DeviceProblem | InstanceStep | undefined> {
   const { resolution } = pass;
   if (planned.action === 'plug') {
     const known = resolution.kind === 'blocked' ? (resolution.meanwhile ?? resolution) : resolution;
@@ -143,7 +143,7 @@ async function prepareStep(
     const device = known.parts.devices.find(({ spec }) => spec.id === planned.device.id);
     assert(device !== undefined, 'attaching a device that was not requested');
     const attachments = await attachDevice(deps.devices, device, signal);
-    return isTrouble(attachments) ? attachments : { ...planned, attachments };
+    return isProblem(attachments) ? attachments : { ...planned, attachments };
   }
   if (planned.action !== 'start') return planned;
   if (resolution.kind === 'blocked') return resolution;
@@ -156,7 +156,7 @@ async function prepareStart(
   planned: Extract<PlannedStep, { action: 'start' }>,
   parts: InstanceParts,
   signal: AbortSignal,
-): Promise<DeviceTrouble | InstanceStep | undefined> {
+): Promise<DeviceProblem | InstanceStep | undefined> {
   const { devices, isProtectedFromStart } = parts;
   // Its dependencies are awaited below, which a restart after a crash skips.
   const facts = { isProtectedFromStart, problem: pass.inputs?.problem, hasDependency: () => true };
@@ -178,7 +178,7 @@ async function prepareStart(
   const attachments: Record<string, readonly Attachment[]> = {};
   for (const device of devices) {
     const answer = await attachDevice(deps.devices, device, signal);
-    if (isTrouble(answer)) return answer;
+    if (isProblem(answer)) return answer;
     attachments[device.spec.id] = answer;
   }
   const obstacle = await findStartObstacle(deps, pass.stored, { isRestart }, signal);

@@ -51,7 +51,7 @@ export interface InstanceDriver {
    * delayed, but a VM starts, thaws or shuts down only afterwards. Returns false if the work exceeded `maxMs` and the
    * instance was resumed early.
    */
-  whileStill(name: string, maxMs: number, work: () => Promise<void>): Promise<boolean>;
+  whileQuiesced(name: string, maxMs: number, work: () => Promise<void>): Promise<boolean>;
 
   /** Applies the combined limits of all instances. Returns messages about the limits that it could not apply. */
   limitTogether(): Promise<readonly string[]>;
@@ -192,7 +192,7 @@ export interface FileOwner {
 
 export type InstanceStep =
   /** Stores the instance's definition, which takes effect at its next start. */
-  | { readonly action: 'define'; readonly spec: InstanceSpec }
+  | { readonly action: 'define'; readonly spec: RuntimeSpec }
   /** Resolves when the instance's first process runs. The instance outlives musterd. */
   | {
       readonly action: 'start';
@@ -243,7 +243,7 @@ export interface InstanceProgram {
  * An instance's definition on this host. `spec-changes.ts` says when a change of each field takes effect. New fields
  * must be optional and absent by default, so that an upgrade changes no instance.
  */
-export interface InstanceSpec extends InputsSpec, KernelSpec {
+export interface RuntimeSpec extends InputsSpec, KernelSpec {
   /** Unique on this host: see `instanceHostName`. */
   readonly name: string;
   readonly uid: string;
@@ -373,14 +373,14 @@ export interface InstanceObservation {
   readonly uid: string;
   readonly epoch: number;
   /** Absent, with an empty uid, if the creation was interrupted before it was recorded. */
-  readonly spec?: InstanceSpec;
+  readonly spec?: RuntimeSpec;
   /** `Changing` is transient: between the exits of init and its supervisor, or during a reboot. */
   readonly state: 'Changing' | 'Running' | 'Stopped';
   readonly pid?: number;
   /** The time of the last start, even if the instance has exited. Absent if it has not started since the host booted. */
   readonly startedAtMs?: number;
   /** The effective definition: that of the start, plus later live changes. */
-  readonly runsWith?: InstanceSpec;
+  readonly runsWith?: RuntimeSpec;
   /** A container was started with a cloud-init seed, whether or not its spec has `cloudInit`. */
   readonly hasCloudSeed?: true;
   /** Set for a stopped container that was started with `recordsExit`: 0 after a poweroff, or 128 plus the fatal signal. */

@@ -3,10 +3,10 @@ import { isGivenUp } from '../../api/healing/is-given-up.ts';
 import { isUnclaimed } from '../../api/healing/run-lease.ts';
 import { findLiveRequest } from '../../api/link/live-transfer.ts';
 import { defaultNamespace, instanceFinalizer } from '../../api/names.ts';
-import { isHeldStill } from '../../api/placement/move.ts';
+import { isHeldForHandover } from '../../api/placement/move.ts';
 import { parseKey } from '../../api/resource.ts';
 import type { WorkResult } from '../../runtime/work-queue.ts';
-import { say, uidOf, type Reconcile } from '../agent-tools.ts';
+import { setAgentCondition, uidOf, type Reconcile } from '../agent-tools.ts';
 import { arrive, type ArriveDeps } from '../move/arrive.ts';
 import { awaitsVolumes } from '../move/carried-volumes.ts';
 import { finishJoin, type FinishJoinDeps } from '../move/finish-join.ts';
@@ -55,10 +55,10 @@ const placedSteps: readonly Step[] = [
   swapRootDisk,
   finishJoin,
   (deps, stored, signal) =>
-    isHeldStill(stored) && stored.status?.move?.live !== true
+    isHeldForHandover(stored) && stored.status?.move?.live !== true
       ? drainInstance(deps, stored, signal)
       : undefined,
-  (deps, stored, signal) => (isHeldStill(stored) ? stopForHandover(deps, stored, signal) : undefined),
+  (deps, stored, signal) => (isHeldForHandover(stored) ? stopForHandover(deps, stored, signal) : undefined),
   (deps, stored) => (awaitsVolumes(deps, stored) ? wait : undefined),
   settleCopy,
   moveLiveOverLink,
@@ -123,7 +123,7 @@ function mayRemove({ informers, memberName }: InstanceAgentDeps, { metadata }: I
 
 /** Whether the instance is being live-migrated here from another cluster. */
 function isComingLive(instance: Instance | undefined): boolean {
-  return isWanted(instance) && findLiveRequest(instance)?.step === 'Receive' && !isHeldStill(instance);
+  return isWanted(instance) && findLiveRequest(instance)?.step === 'Receive' && !isHeldForHandover(instance);
 }
 
 function isWanted(instance: Instance | undefined): instance is Instance {
@@ -146,10 +146,10 @@ async function drainInstance(
   const draft = structuredClone(stored);
   const status = (draft.status ??= {});
   status.state = 'Stopping';
-  say(draft, status, 'Running', { status: 'True', reason, message }, clock.now());
+  setAgentCondition(draft, status, 'Running', { status: 'True', reason, message }, clock.now());
   // During a deletion, the controller writes Ready.
   if (stored.metadata.deletionTimestamp === undefined)
-    say(draft, status, 'Ready', { status: 'False', reason, message }, clock.now());
+    setAgentCondition(draft, status, 'Ready', { status: 'False', reason, message }, clock.now());
   await commitReport(deps, stored, draft, signal);
   return { recheckMs: ms };
 }

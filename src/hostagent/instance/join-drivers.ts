@@ -28,7 +28,7 @@ export function joinDrivers(containers: InstanceDriver, machines: MachineDriver)
     isListening: (name, ...rest) => of(name).isListening(name, ...rest),
     readUsage: (name, ...rest) => of(name).readUsage(name, ...rest),
     describeRun: async (name, ...rest) => of(name).describeRun?.(name, ...rest),
-    whileStill: (name, ...rest) => of(name).whileStill(name, ...rest),
+    whileQuiesced: (name, ...rest) => of(name).whileQuiesced(name, ...rest),
     open: (name, ...rest) => of(name).open(name, ...rest),
     console: (name, ...rest) => of(name).console(name, ...rest),
     connect: (name, ...rest) => of(name).connect(name, ...rest),

@@ -11,7 +11,7 @@ import { shouldRun } from '../../api/instance/should-run.ts';
 import { isHeld, isStopStateful } from '../../api/placement/evacuation.ts';
 import type { Clock } from '../../base/clock.ts';
 import { withoutTiedMemory } from './backend/memory-ties.ts';
-import type { InstanceObservation, InstanceSpec } from './driver.ts';
+import type { InstanceObservation, RuntimeSpec } from './driver.ts';
 import type { DiskRecord } from './instance-records.ts';
 import { planInstance, type DesiredInstance, type InstancePlan } from './plan.ts';
 import type { InstanceParts, Resolution } from './spec/resolve-instance.ts';
@@ -171,7 +171,7 @@ function buildMeanwhile(
   known: Pick<Looked, 'hostName' | 'stored'>,
   resolution: Resolution,
   { runsWith, spec }: InstanceObservation,
-): InstanceSpec | undefined {
+): RuntimeSpec | undefined {
   const meanwhile = resolution.kind === 'blocked' ? resolution.meanwhile : undefined;
   if (meanwhile === undefined || runsWith === undefined || spec === undefined) return undefined;
   const { missingDevices, parts } = meanwhile;
@@ -185,7 +185,7 @@ interface Described extends Pick<Looked, 'disk' | 'hostName' | 'stored'> {
   readonly parts: InstanceParts;
 }
 
-export function buildSpec({ stored, hostName, disk, rootfs, parts }: Described): InstanceSpec {
+export function buildSpec({ stored, hostName, disk, rootfs, parts }: Described): RuntimeSpec {
   const { metadata, status } = stored;
   const { name, uid = '' } = metadata;
   return {

@@ -1,10 +1,10 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { DeviceSpec } from '../device/driver.ts';
-import type { InstanceObservation, InstanceSpec, InstanceStep } from './driver.ts';
+import type { InstanceObservation, RuntimeSpec, InstanceStep } from './driver.ts';
 import { findChanges } from './spec/spec-changes.ts';
 
 export interface DesiredInstance {
-  readonly spec: InstanceSpec;
+  readonly spec: RuntimeSpec;
   readonly isRunning: boolean;
   /** Applies only to a running instance. */
   readonly isFrozen: boolean;
@@ -141,6 +141,6 @@ function changing<Step extends PlannedStep>(steps: readonly Step[]): InstancePla
   return { steps, wait: { reason: 'Changing', ms: changingRecheckMs } };
 }
 
-function isDefined(spec: InstanceSpec, observed: InstanceObservation | undefined): boolean {
+function isDefined(spec: RuntimeSpec, observed: InstanceObservation | undefined): boolean {
   return observed !== undefined && isDeepStrictEqual(observed.spec, spec);
 }

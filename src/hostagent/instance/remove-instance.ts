@@ -5,7 +5,7 @@ import { instanceFinalizer } from '../../api/names.ts';
 import { isHandedOver } from '../../api/placement/move.ts';
 import { describeError } from '../../base/describe-error.ts';
 import type { WorkResult } from '../../runtime/work-queue.ts';
-import { commitDraft, say, uidOf } from '../agent-tools.ts';
+import { commitDraft, setAgentCondition, uidOf } from '../agent-tools.ts';
 import { isDiskFull } from '../exec/host-error.ts';
 import type { Trash } from '../trash/trash.ts';
 import type { RemovalScope } from './disk/instance-disks.ts';
@@ -113,7 +113,7 @@ async function reportFailure(
   if (isSameMessage(findCondition(stored.status, 'Ready')?.message, message)) return;
   const draft = structuredClone(stored);
   const status = (draft.status ??= {});
-  say(draft, status, 'Ready', { status: 'False', reason: 'Failed', message }, deps.clock.now());
+  setAgentCondition(draft, status, 'Ready', { status: 'False', reason: 'Failed', message }, deps.clock.now());
   await commitDraft(deps, resource, stored, draft, signal);
   deps.events.record(stored, 'Warning', 'Failed', message);
 }

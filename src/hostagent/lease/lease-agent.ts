@@ -9,7 +9,7 @@ import { createDeadline } from '../../base/deadline.ts';
 import type { Informer } from '../../runtime/informer.ts';
 import { mergeKeys, ownKeys, relatedKeys } from '../../runtime/key-stream.ts';
 import { createWorkQueue } from '../../runtime/work-queue.ts';
-import { commitDraft, say, uidOf, type AgentTools } from '../agent-tools.ts';
+import { commitDraft, setAgentCondition, uidOf, type AgentTools } from '../agent-tools.ts';
 import type { InstanceDriver } from '../instance/driver.ts';
 import type { InstanceRecords } from '../instance/instance-records.ts';
 import { parseInstanceHostName, volumeName } from '../instance/names.ts';
@@ -84,11 +84,11 @@ async function notify(
     status.healing.reconciled = true;
   if (stored.spec.watchdog === undefined) {
     status.conditions = status.conditions?.filter(({ type }) => type !== watchdogCondition);
-  } else say(draft, status, watchdogCondition, describeWatchdog(report), deps.clock.now());
+  } else setAgentCondition(draft, status, watchdogCondition, describeWatchdog(report), deps.clock.now());
   await commitDraft(deps, members, stored, draft, signal);
 }
 
-function describeWatchdog(report: GuardReport | undefined): Parameters<typeof say>[3] {
+function describeWatchdog(report: GuardReport | undefined): Parameters<typeof setAgentCondition>[3] {
   if (report === undefined)
     return { status: 'False', reason: 'NoLeases', message: 'no instance here has a run lease' };
   if (report.isArmed) return { status: 'True', reason: 'Armed', message: '' };

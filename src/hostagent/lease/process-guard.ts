@@ -22,7 +22,7 @@ const program = join(findReleaseRoot(import.meta.url), 'build', 'muster-guard');
 const lookEveryMs = 100;
 // The guard reports four times a second.
 const silentMs = 1_000;
-const patienceMs = 5_000;
+const timeoutMs = 5_000;
 
 /**
  * Runs the guard as a separate process; `native/muster-guard/muster-guard.c` describes its files. They are in
@@ -57,7 +57,7 @@ export function createProcessGuard({ commands, clock, directory }: ProcessGuardD
       write('.watchdog', watchdog ?? '');
       // The uptime clock is truncated to hundredths of a second.
       const askedMs = nowMs() + 10;
-      while (nowMs() - askedMs < patienceMs) {
+      while (nowMs() - askedMs < timeoutMs) {
         const [, roundMs = 0, said = ''] = /^(\d+) (.*)/.exec(await readText(join(dir, '.report'))) ?? [];
         if (Number(roundMs) > askedMs) {
           return said === 'armed' || said === ''

@@ -19,7 +19,7 @@ import { createInstanceAgent } from '../instance/instance-agent.ts';
 import { createInstanceRecords } from '../instance/instance-records.ts';
 import { instanceHostName, parseInstanceHostName } from '../instance/names.ts';
 import { createBootOrder, listBootEntries } from '../instance/start/boot-order.ts';
-import { createHeirCheck } from '../instance/start/heirs.ts';
+import { createFailoverCheck } from '../instance/start/failover-check.ts';
 import { createRestartPolicy } from '../instance/start/restart-policy.ts';
 import { OwnReports } from '../instance/status/own-reports.ts';
 import { createReadyProbes } from '../instance/status/ready-probes.ts';
@@ -72,7 +72,7 @@ export function createInstanceLoop(
     cgroupVersion: host.cgroupVersion,
     guard: host.guard,
     readHostBoot: readOnce(() => readHostBoot(host.places.records)),
-    findHeirObstacle: createHeirCheck(deps.askLinked, memberName, clock),
+    findHeirObstacle: createFailoverCheck(deps.askLinked, memberName, clock),
     restarts: createRestartPolicy(),
     devices: {
       disk: createDiskDriver(),

@@ -10,7 +10,7 @@ export interface DatabaseDisk {
 export const diskCondition = 'DiskPressure';
 
 // The messages have no figures, which would cause a write on every reconcile.
-export const diskSayings: Record<ReturnType<DatabaseDisk['level']>, ConditionText> = {
+export const diskConditions: Record<ReturnType<DatabaseDisk['level']>, ConditionText> = {
   ok: { status: 'False', reason: 'DiskHasRoom', message: "The database's disk has enough free space" },
   low: {
     status: 'True',

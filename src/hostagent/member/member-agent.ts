@@ -11,11 +11,11 @@ import { checkHostSettings, type HostSettings } from '../../base/host-checks/che
 import { hostCheckTypes } from '../../base/host-checks/host-check.ts';
 import { isIsolated } from '../../base/isolation.ts';
 import type { Informer, InformerChange } from '../../runtime/informer.ts';
-import { commitDraft, say, type AgentTools, type Reconcile } from '../agent-tools.ts';
+import { commitDraft, setAgentCondition, type AgentTools, type Reconcile } from '../agent-tools.ts';
 import { type StrayItems } from '../trash/stray-items.ts';
 import type { StrayVolumes } from '../volume/stray-volumes.ts';
 import type { StrayList } from '../instance/strays/stray-list.ts';
-import { diskCondition, diskSayings, type DatabaseDisk } from './database-disk.ts';
+import { diskCondition, diskConditions, type DatabaseDisk } from './database-disk.ts';
 import { listStrays, maxStrays, describeStrays, mergeStrays } from './describe-strays.ts';
 import type { HostFacts } from './host-facts.ts';
 
@@ -63,15 +63,15 @@ export function createMemberAgent(deps: MemberAgentDeps): Reconcile {
       ),
     };
     const bound = describeBound(await deps.limitInstances());
-    say(draft, draft.status, boundCondition, bound, deps.clock.now());
-    if (isIsolated()) say(draft, draft.status, simulatedCondition, simulated, deps.clock.now());
+    setAgentCondition(draft, draft.status, boundCondition, bound, deps.clock.now());
+    if (isIsolated()) setAgentCondition(draft, draft.status, simulatedCondition, simulated, deps.clock.now());
     const settings = await deps.readSettings?.(signal);
     signal.throwIfAborted(); // an aborted modprobe looks like a missing module
     if (settings !== undefined) reportHostChecks(draft, settings, deps.clock.now());
     const told = [
       ...(databaseDisk === undefined
         ? []
-        : [describeNews(deps, stored, draft, diskCondition, diskSayings[databaseDisk.level()])]),
+        : [describeNews(deps, stored, draft, diskCondition, diskConditions[databaseDisk.level()])]),
       await reportStrays(deps, stored, draft),
     ];
     await commitDraft(deps, resource, stored, draft, signal);
@@ -105,7 +105,7 @@ function reportHostChecks(draft: Member, settings: HostSettings, nowMs: number):
   );
   status.conditions = status.conditions?.filter(({ type }) => !obsolete.includes(type));
   for (const { type, isMet, reason, message } of checks)
-    say(draft, status, type, { status: isMet ? 'True' : 'False', reason, message }, nowMs);
+    setAgentCondition(draft, status, type, { status: isMet ? 'True' : 'False', reason, message }, nowMs);
 }
 
 async function reportStrays(
@@ -121,12 +121,14 @@ async function reportStrays(
   status.strays = found.length === 0 ? undefined : listStrays(found);
   const volumes = mergeStrays(outside.volumes, inTrash?.volumes);
   status.strayVolumes = volumes.length === 0 ? undefined : volumes.slice(0, maxStrays);
-  const saying = describeStrays(
+  const conditionText = describeStrays(
     [...found, ...volumes],
     stored,
     outside.isComplete && found.length <= maxStrays,
   );
-  return saying === undefined ? () => undefined : describeNews(deps, stored, draft, straysCondition, saying);
+  return conditionText === undefined
+    ? () => undefined
+    : describeNews(deps, stored, draft, straysCondition, conditionText);
 }
 
 /** Sets a condition in the draft. Returns a function to call after the write, which records an Event if the reason changed. */
@@ -135,12 +137,18 @@ function describeNews(
   stored: Member,
   draft: Member,
   type: string,
-  saying: ConditionText,
+  conditionText: ConditionText,
 ): () => void {
-  say(draft, (draft.status ??= {}), type, saying, clock.now());
+  setAgentCondition(draft, (draft.status ??= {}), type, conditionText, clock.now());
   const before = findCondition(stored.status, type);
   return () => {
-    if (before?.reason === saying.reason || (before === undefined && saying.status === 'False')) return;
-    events.record(stored, saying.status === 'True' ? 'Warning' : 'Normal', saying.reason, saying.message);
+    if (before?.reason === conditionText.reason || (before === undefined && conditionText.status === 'False'))
+      return;
+    events.record(
+      stored,
+      conditionText.status === 'True' ? 'Warning' : 'Normal',
+      conditionText.reason,
+      conditionText.message,
+    );
   };
 }

@@ -27,8 +27,8 @@ export interface CopyState {
 const retryMs = 2_000;
 // How long a failing copy is retried. That is longer than the cluster usually takes to notice that the source is
 // offline, which makes the move wait instead.
-const patienceMs = 60_000;
-// An attempt that ran this long counts as progress, so its failure starts a new retry period (`patienceMs`).
+const timeoutMs = 60_000;
+// An attempt that ran this long counts as progress, so its failure starts a new retry period (`timeoutMs`).
 const headwayMs = 5 * 60_000;
 
 /** The copy jobs for instances that are moving to this host, by key. */
@@ -104,7 +104,7 @@ export class Arrivals {
         const nowMs = clock.monotonicMs();
         failingSinceMs = nowMs - startMs > headwayMs ? nowMs : Math.min(failingSinceMs, nowMs);
         const isHopeless =
-          isHostError(error, 'InUse', 'NoSpace', 'NotSupported') || nowMs - failingSinceMs >= patienceMs;
+          isHostError(error, 'InUse', 'NoSpace', 'NotSupported') || nowMs - failingSinceMs >= timeoutMs;
         if (isHopeless) return { kind: 'failed', message: describeError(error) };
         report(`retrying after ${describeError(error)}`);
         await clock.sleep(retryMs, signal);

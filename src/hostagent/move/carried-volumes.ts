@@ -11,7 +11,7 @@ import { volumeIdOf } from '../volume/volume-id.ts';
 import { listVolumeUsers } from '../volume/volume-users.ts';
 
 /** Whether no job is changing the stopped instance's volumes, and none can start. Runs on the source of a move. */
-export async function areVolumesStill(
+export async function areVolumesIdle(
   { disks, driver, informers }: Uses<'disks' | 'driver'> & Watches<'volumes'>,
   stored: Instance,
   signal: AbortSignal,

@@ -6,12 +6,12 @@ import type { Uses } from '../instance/instance-tools.ts';
 import { buildSpec } from '../instance/plan-with-restarts.ts';
 import type { InstanceParts } from '../instance/spec/resolve-instance.ts';
 import { worldOf, type WorldDeps } from '../instance/spec/world-of.ts';
-import type { FindHeirObstacle } from '../instance/start/heirs.ts';
+import type { FindFailoverBlocker } from '../instance/start/failover-check.ts';
 import { askNamespace } from '../instance/start/start-obstacle.ts';
 
 export type ReceiveLiveDeps = Uses<'clock' | 'clusterApi' | 'disks' | 'driver' | 'inputSources'> &
   WorldDeps & {
-    readonly findHeirObstacle: FindHeirObstacle;
+    readonly findHeirObstacle: FindFailoverBlocker;
   };
 
 const volumeRecheckMs = 100;

@@ -1,7 +1,7 @@
 import type { Instance } from '../../api/generated/instance.ts';
 import { instances } from '../../api/generated/resources.ts';
 import { isHealedSince } from '../../api/healing/run-lease.ts';
-import { isHeldStill } from '../../api/placement/move.ts';
+import { isHeldForHandover } from '../../api/placement/move.ts';
 import type { WorkResult } from '../../runtime/work-queue.ts';
 import { uidOf } from '../agent-tools.ts';
 import { rememberObject, type DiskRecord } from '../instance/instance-records.ts';
@@ -57,6 +57,6 @@ function isPlacedAlike(stored: Instance, current: Instance): boolean {
   return (
     uidOf(stored) === uidOf(current) &&
     stored.status?.epoch === current.status?.epoch &&
-    !isHeldStill(current)
+    !isHeldForHandover(current)
   );
 }

@@ -7,7 +7,7 @@ import { servingCondition } from '../../api/report-condition.ts';
 import { formatKey } from '../../api/resource.ts';
 import { describeError } from '../../base/describe-error.ts';
 import type { WorkResult } from '../../runtime/work-queue.ts';
-import { say, uidOf } from '../agent-tools.ts';
+import { setAgentCondition, uidOf } from '../agent-tools.ts';
 import { HostError } from '../exec/host-error.ts';
 import type { Uses, Watches } from '../instance/instance-tools.ts';
 import type { BootOrder } from '../instance/start/boot-order.ts';
@@ -21,7 +21,7 @@ import { resolveInstance } from '../instance/spec/resolve-instance.ts';
 import { describeCarriedOut } from '../instance/status/describe-carried-out.ts';
 import { detachRemovedNics, type DetachNicsDeps } from '../instance/spec/removed-nics.ts';
 import { worldOf } from '../instance/spec/world-of.ts';
-import { areVolumesStill, isSharedVolumeBusy, requireSoleUser } from './carried-volumes.ts';
+import { areVolumesIdle, isSharedVolumeBusy, requireSoleUser } from './carried-volumes.ts';
 import { findJoined } from './finish-join.ts';
 
 export type HandoverDeps = CommitReportDeps &
@@ -81,7 +81,7 @@ async function advance(deps: HandoverDeps, held: Held, signal: AbortSignal): Pro
   if (deps.disks.isBusy(held.volume)) return { changes: stopped, recheckMs };
   if (move === undefined) return { changes: stopped, ...(await renameRootVolume(deps, held, signal)) };
   if (move.phase !== 'Stopping') return { changes: stopped };
-  if (!(await areVolumesStill(deps, held.stored, signal))) return { changes: stopped, recheckMs };
+  if (!(await areVolumesIdle(deps, held.stored, signal))) return { changes: stopped, recheckMs };
   return { changes: await release(deps, held, move, signal) };
 }
 
@@ -148,8 +148,8 @@ async function renameRootVolume(deps: HandoverDeps, held: Held, signal: AbortSig
   const { stored, volume } = held;
   const { namespace = 'default' } = stored.metadata;
   const { name = '', uid = '' } = stored.status?.renamedTo ?? {};
-  const findHeir = () => informers.instances.get(formatKey({ namespace, name }));
-  const heir = findHeir();
+  const findRenamed = () => informers.instances.get(formatKey({ namespace, name }));
+  const heir = findRenamed();
   if (heir?.metadata.uid !== uid || heir.metadata.deletionTimestamp !== undefined) return { recheckMs };
   const { disk } = await requireRecord(deps, held);
   const hostName = instanceHostName(namespace, name);
@@ -157,7 +157,7 @@ async function renameRootVolume(deps: HandoverDeps, held: Held, signal: AbortSig
   if ((await disks.find(disk.pool, to, signal)) !== undefined) return {};
   await records.put({ uid, object: rememberObject(heir), disk: { ...disk, isMade: false } }, hostName);
   // No `await` may come between this check and the job: the new instance's deletion waits only for jobs that have begun.
-  if (findHeir() !== heir) return { recheckMs };
+  if (findRenamed() !== heir) return { recheckMs };
   disks.changeSnapshot(
     disk.pool,
     { action: 'renameVolume', volume, to },
@@ -191,10 +191,10 @@ async function report(
           message: `moving ${status.move.live === true ? 'live ' : ''}to member ${status.move.to}`,
         };
   for (const type of status.state === 'Stopped' ? ['Running', 'Ready'] : ['Ready']) {
-    say(draft, status, type, { status: 'False', ...why }, deps.clock.now());
+    setAgentCondition(draft, status, type, { status: 'False', ...why }, deps.clock.now());
   }
   // A VM keeps serving during a live move.
   if (status.state === 'Stopping' && findCondition(status, servingCondition) !== undefined)
-    say(draft, status, servingCondition, { status: 'False', ...why }, deps.clock.now());
+    setAgentCondition(draft, status, servingCondition, { status: 'False', ...why }, deps.clock.now());
   await commitReport(deps, stored, draft, signal);
 }

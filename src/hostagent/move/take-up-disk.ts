@@ -4,7 +4,7 @@ import { findHealing } from '../../api/healing/run-lease.ts';
 import { findPromoted } from '../../api/healing/standby.ts';
 import { describeError } from '../../base/describe-error.ts';
 import type { WorkResult } from '../../runtime/work-queue.ts';
-import { say, uidOf, type AgentTools } from '../agent-tools.ts';
+import { setAgentCondition, uidOf, type AgentTools } from '../agent-tools.ts';
 import { HostError, isHostError } from '../exec/host-error.ts';
 import { isRebuildDue } from '../instance/disk/rebuild-disk.ts';
 import { findRestore } from '../instance/disk/restore-disk.ts';
@@ -138,6 +138,6 @@ export async function reportDiskFailure(
   const draft = structuredClone(stored);
   const status = (draft.status ??= {});
   for (const type of ['Prepared', 'Ready'])
-    say(draft, status, type, { status: 'False', reason: 'Failed', message }, deps.clock.now());
+    setAgentCondition(draft, status, type, { status: 'False', reason: 'Failed', message }, deps.clock.now());
   await commitReport(deps, stored, draft, signal);
 }

@@ -11,7 +11,7 @@ export function markOf({ name }: Pick<NetworkRef, 'name'>): string {
 }
 
 /** Whether the file is marked for another network, in which case this network must not touch it. */
-export async function isAnothers(file: string, network: NetworkRef): Promise<boolean> {
+export async function isOwnedByOtherNetwork(file: string, network: NetworkRef): Promise<boolean> {
   const text = await readText(file);
   return text.includes(prefix) && !text.includes(`${markOf(network)}\n`);
 }

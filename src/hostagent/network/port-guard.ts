@@ -9,7 +9,7 @@ import { listDirectory } from '../exec/list-directory.ts';
 import { readText } from '../exec/read-text.ts';
 import { writeFileAtomic } from '../exec/write-file-atomic.ts';
 import type { NetworkRef, RenderedText } from './driver.ts';
-import { isAnothers, markOf } from './network-mark.ts';
+import { isOwnedByOtherNetwork, markOf } from './network-mark.ts';
 import { parsePortDigests, removePortRules } from './port-rules.ts';
 
 /** Restricts what each instance may send. The rules are kept in files, to be loaded when an interface appears. */
@@ -99,7 +99,7 @@ export function createPortGuard(commands: CommandRunner, directory: string): Por
     remove: (network, id, signal) =>
       turns.take(pathOf(id), signal, async () => {
         const links = await listLinks(signal);
-        if (await isAnothers(pathOf(id), network)) return links.get(id) !== network.interface;
+        if (await isOwnedByOtherNetwork(pathOf(id), network)) return links.get(id) !== network.interface;
         if (links.has(id)) {
           // The API may have lost its instance, so that nothing else would keep its rules.
           tables.keep(await readText(pathOf(id)), { isPending: true });

@@ -8,12 +8,12 @@ import { clusterName } from '../../api/names.ts';
 import { createDeadline } from '../../base/deadline.ts';
 import { pause } from '../../runtime/backoff.ts';
 import { stopInTime } from '../../runtime/stop-in-time.ts';
-import { commitDraft, say } from '../agent-tools.ts';
+import { commitDraft, setAgentCondition } from '../agent-tools.ts';
 import type { HostAgentDeps } from '../host-agent-deps.ts';
 import type { AgentInformers } from '../informers.ts';
 import { hostNameOf } from '../instance/names.ts';
 import { announceShutdown } from '../lease/lease-agent.ts';
-import { awaitHeirs } from './await-heirs.ts';
+import { awaitFailoverTargets } from './await-failover-targets.ts';
 import { closeSharedPools, stopCeph, stopHostInstances } from './shut-down-host.ts';
 
 type Watched = Pick<AgentInformers, 'clusters' | 'instances' | 'members' | 'namespaces'>;
@@ -78,7 +78,7 @@ async function reportRestart(
 async function followShutdown(deps: HostAgentDeps, informers: Watched, signal: AbortSignal): Promise<void> {
   let progress = await closePools(deps);
   deps.onStatusVerified?.();
-  const armedLinks = await awaitHeirs(deps, informers.namespaces.list(), signal);
+  const armedLinks = await awaitFailoverTargets(deps, informers.namespaces.list(), signal);
   do {
     const { request, state } = findHostStep(informers) ?? {};
     if (request === undefined) return;
@@ -140,7 +140,8 @@ async function reportStopped(
         startedAt: undefined,
         addresses: undefined,
       });
-      for (const type of ['Running', 'Ready']) say(draft, status, type, shutdownHold, deps.clock.now());
+      for (const type of ['Running', 'Ready'])
+        setAgentCondition(draft, status, type, shutdownHold, deps.clock.now());
       await commitDraft(deps, instances, stored, draft, deadline.signal);
     }
   } catch (error) {

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { rename, writeFile } from 'node:fs/promises';
-import type { InstanceSpec } from '../instance/driver.ts';
+import type { RuntimeSpec } from '../instance/driver.ts';
 import type { NetworkHost } from '../network/driver.ts';
 
 /** A simulated host. Its state file outlives the process, as a real host does. */
@@ -21,9 +21,9 @@ export interface SimNetwork {
 }
 
 export interface SimInstance {
-  spec: InstanceSpec;
+  spec: RuntimeSpec;
   /** The effective definition: that of the start, plus later live changes. */
-  running?: InstanceSpec;
+  running?: RuntimeSpec;
   isFrozen?: boolean;
   pid?: number;
   startedAtMs?: number;

@@ -7,7 +7,7 @@ import { formatKey, keyBeside } from '../../api/resource.ts';
 import { orAborted } from '../../base/or-aborted.ts';
 import type { Informer } from '../../runtime/informer.ts';
 import type { AgentTools } from '../agent-tools.ts';
-import { findStillLimitMs } from '../instance/backend/still-limit.ts';
+import { findDefaultFreezeLimitMs } from '../instance/backend/freeze-limit.ts';
 import type { InstanceDisks } from '../instance/disk/instance-disks.ts';
 import type { InstanceDriver } from '../instance/driver.ts';
 import { parseInstanceHostName } from '../instance/names.ts';
@@ -18,7 +18,7 @@ import { describeTaking } from './source-disk.ts';
 
 export interface FreezeDeps extends HeldVolumeDeps, Pick<AgentTools, 'clock'> {
   readonly disks: Pick<InstanceDisks, 'gate'>;
-  readonly instances: Pick<InstanceDriver, 'list' | 'observe' | 'whileStill'>;
+  readonly instances: Pick<InstanceDriver, 'list' | 'observe' | 'whileQuiesced'>;
   readonly profiles: Pick<Informer<Profile>, 'get'>;
 }
 
@@ -50,7 +50,7 @@ export async function freezeWriters(
   const users = new Map<GroupPart, readonly string[]>();
   for (const part of parts) users.set(part, await listUsers(deps, part, signal));
   const sumDefaultsMs = (own: readonly GroupPart[]): number =>
-    own.reduce((sum, { stored }) => sum + findStillLimitMs(findOwner(deps, stored)), 0);
+    own.reduce((sum, { stored }) => sum + findDefaultFreezeLimitMs(findOwner(deps, stored)), 0);
   const limitsMs = new Map<string, number>();
   for (const user of [...users.values()].flat())
     limitsMs.set(
@@ -63,7 +63,7 @@ export async function freezeWriters(
   await [...limitsMs].reduce<() => Promise<void>>(
     (inner, [user, maxMs]) =>
       async () => {
-        if (!(await instances.whileStill(user, maxMs, inner))) late.push(user);
+        if (!(await instances.whileQuiesced(user, maxMs, inner))) late.push(user);
       },
     () => work(users),
   )();

@@ -18,7 +18,7 @@ import { formatTimestamp } from '../../api/formats/timestamp.ts';
 import { describeError } from '../../base/describe-error.ts';
 import type { Informer } from '../../runtime/informer.ts';
 import type { WorkResult } from '../../runtime/work-queue.ts';
-import { commitDraft, say, type AgentTools, type Reconcile } from '../agent-tools.ts';
+import { commitDraft, setAgentCondition, type AgentTools, type Reconcile } from '../agent-tools.ts';
 import type { ImageStore } from '../image/image-store.ts';
 import type { InstanceDisks } from '../instance/disk/instance-disks.ts';
 import type { InstanceRecords } from '../instance/instance-records.ts';
@@ -285,7 +285,7 @@ async function report(
     status.sequence = renamedFrom?.sequence ?? Math.floor(clock.now());
     if (capture !== undefined) status.capture = { ...status.capture, ...capture };
   }
-  say(draft, status, readyCondition, ready, clock.now());
+  setAgentCondition(draft, status, readyCondition, ready, clock.now());
   await commitDraft(deps, resource, stored, draft, signal);
   const before = findCondition(stored.status, readyCondition)?.reason;
   if (ready.reason === 'Taken' && stored.status?.takenAt === undefined) {

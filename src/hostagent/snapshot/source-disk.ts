@@ -1,5 +1,5 @@
 import type { Snapshot } from '../../api/generated/snapshot.ts';
-import { isHeldStill } from '../../api/placement/move.ts';
+import { isHeldForHandover } from '../../api/placement/move.ts';
 import { formatKey } from '../../api/resource.ts';
 import type { InstanceDisks } from '../instance/disk/instance-disks.ts';
 import type { InstanceRecords } from '../instance/instance-records.ts';
@@ -41,7 +41,9 @@ export function isHeld(
   const key = formatKey({ namespace, name: of.name });
   if (of.kind === 'StorageVolume') return isVolumeHeld(deps, key);
   const instance = deps.placed.get(key);
-  return instance !== undefined && instance.metadata.deletionTimestamp === undefined && isHeldStill(instance);
+  return (
+    instance !== undefined && instance.metadata.deletionTimestamp === undefined && isHeldForHandover(instance)
+  );
 }
 
 /** Returns the name by which `StartGate` blocks the start of instances that use the disk. */

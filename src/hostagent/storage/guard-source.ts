@@ -2,7 +2,7 @@ import { isHostError } from '../exec/host-error.ts';
 import type { HostPaths } from '../host-paths.ts';
 import type { LocatedPool } from './locate-pool.ts';
 import { volumesOf } from './pool-files.ts';
-import { lieOn } from './pool-ground.ts';
+import { classifyPoolSource } from './backing-store.ts';
 
 /** Throws if an instance may have put a symlink into the pool's path, or could put one into the path of a new pool. */
 export async function guardSource(
@@ -12,7 +12,7 @@ export async function guardSource(
   signal: AbortSignal,
 ): Promise<void> {
   if (paths === undefined || !pool.source.startsWith('/')) return;
-  const isFolder = lieOn(pool.source) === 'folder';
+  const isFolder = classifyPoolSource(pool.source) === 'folder';
   // Let the driver access the pool first, so that its timeout detects a hung disk. Other errors are ignored here, because the
   // driver reports them later.
   if (isFolder)

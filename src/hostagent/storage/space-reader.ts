@@ -12,7 +12,7 @@ export type ReadSpace = (roots: readonly string[]) => Promise<ReadonlyMap<string
 
 type Found = readonly (readonly [root: string, DiskSpace])[];
 
-const patienceMs = 2_000;
+const timeoutMs = 2_000;
 const answerMs = 10_000;
 // The backoff after a failure, because each query of a hung disk leaves a process that cannot be killed.
 const silenceMs = 5 * 60_000;
@@ -36,7 +36,7 @@ export function createSpaceReader(commands: CommandRunner, clock: Clock): ReadSp
   }
 
   return async (roots) => {
-    using deadline = createDeadline(clock, patienceMs, 'measuring the disks');
+    using deadline = createDeadline(clock, timeoutMs, 'measuring the disks');
     // Skip volumes with a raw disk: the file system at their path does not hold the disk's data.
     const devices = await Promise.all(roots.map(findRawDevice));
     const measurable = roots.filter((_, at) => devices[at] === undefined);

@@ -51,7 +51,7 @@ import {
   sharedIds,
   workerOf,
 } from './content/tree-owners.ts';
-import { allowanceOf, equipReader, rightsFor } from './content/tree-rights.ts';
+import { allowanceOf, addReadPrivileges, rightsFor } from './content/tree-rights.ts';
 import type { TreeDriverDeps, TreeDriver } from './content/trees.ts';
 import { growDisk } from './content/grow-disk.ts';
 
@@ -77,7 +77,7 @@ export function createTreeDriver(
       const head =
         deps.trees.hasSubvolumes &&
         encodeSubvolumes(await collectSubvolumes(readCommand(deps.sessions, listing, signal)));
-      const archive = await packTree(deps.sessions, equipReader(tree, rights), signal, packing);
+      const archive = await packTree(deps.sessions, addReadPrivileges(tree, rights), signal, packing);
       if (head !== undefined) archive.unshift(packing === 'stable' ? head : gzipSync(head));
       return archive;
     },

@@ -11,7 +11,12 @@ import type { OwnedTree } from '../storage/content/as-root-of.ts';
 import { auditTree } from '../storage/content/audit-tree.ts';
 import { flushFiles } from '../storage/content/copy-files.ts';
 import { readOwned, type OwnerTools } from '../storage/content/tree-owners.ts';
-import { allowanceOf, equipFully, equipReader, rightsFor } from '../storage/content/tree-rights.ts';
+import {
+  allowanceOf,
+  addAllPrivileges,
+  addReadPrivileges,
+  rightsFor,
+} from '../storage/content/tree-rights.ts';
 import { diskProgram, showWithoutLinks } from '../storage/disk-program.ts';
 import { clientScript } from './sync-files.ts';
 
@@ -56,7 +61,7 @@ export async function* sendToPeer(
     );
   const options = [hardLinks ? '-aH' : '-a', ...sharedOptions, timeout];
   const words = ['sh', '-c', clientScript, 'send', ...options, '/volume/', 'peer:.'];
-  const command = enclose(equipReader(found, rightsFor(needs)), 'ro', {}, words);
+  const command = enclose(addReadPrivileges(found, rightsFor(needs)), 'ro', {}, words);
   yield* readCommand(sessions, { ...command, doing: 'sending the files' }, signal, input);
 }
 
@@ -70,7 +75,7 @@ export async function* receiveFromPeer(
   const found = await readOwned(deps, dirname(rootfs), signal);
   // Only a user namespace can translate the IDs.
   const isHostRoot = reception.isPrivileged && found.owner === 0 && (uids ?? gids) === undefined;
-  const tree = equipFully(found, allowanceOf({ ...found.ids, base: found.owner }, isHostRoot));
+  const tree = addAllPrivileges(found, allowanceOf({ ...found.ids, base: found.owner }, isHostRoot));
   const rsync = [
     ...['rsync', '--server', `-l${hardLinks ? 'H' : ''}ogDtpre.iLsfx`, ...sharedOptions, timeout],
     ...['--super', '--modify-window=-1', ...adoptRoot('--usermap', uids), ...adoptRoot('--groupmap', gids)],

@@ -9,7 +9,7 @@ import { archiveTree } from '../storage/content/pack-tree.ts';
 import { describeListingSubvolumes } from '../storage/content/subvolumes.ts';
 import { findEntry, lookInto, nameSnapshot, parseSnapshot } from '../storage/content/tree-entries.ts';
 import { readOwned, type OwnerTools } from '../storage/content/tree-owners.ts';
-import { equipReader } from '../storage/content/tree-rights.ts';
+import { addReadPrivileges } from '../storage/content/tree-rights.ts';
 import type { PoolRef, Sending } from '../storage/driver.ts';
 import { volumesOf } from '../storage/pool-files.ts';
 import { findRawDevice } from '../storage/raw/raw-device.ts';
@@ -127,7 +127,7 @@ async function openAnswer(
   const found = await readOwned(deps, directory, signal);
   if (call.kind === 'peer') return sendToPeer(deps, found, { ...call, input }, signal);
   if (call.kind === 'survey') return [Buffer.from(JSON.stringify(await auditTree(files, found, signal)))];
-  const tree = equipReader(found, call.rights ?? 'usual');
+  const tree = addReadPrivileges(found, call.rights ?? 'usual');
   if (call.kind === 'archive') return archiveTree(sessions, tree, signal);
   if (call.kind === 'index') return run(describeIndexing(tree, call.isChanging));
   // A receiver of an earlier release does not call `survey`, and would lose the files that need more privileges.

@@ -9,7 +9,7 @@ import { copyMs } from '../storage/content/copy-files.ts';
 import { extractTree } from '../storage/content/extract-archive.ts';
 import { collectSubvolumes, recreateSubvolumes } from '../storage/content/subvolumes.ts';
 import type { Rights, TreeNeeds } from '../storage/content/tree-needs.ts';
-import { equip, rightsFor, type Allowance } from '../storage/content/tree-rights.ts';
+import { addWritePrivileges, rightsFor, type Allowance } from '../storage/content/tree-rights.ts';
 import { machineDiskFile } from '../storage/content/unpack-disk.ts';
 import { diskProgram } from '../storage/disk-program.ts';
 import type { PoolFiles } from '../storage/pool-files.ts';
@@ -157,7 +157,7 @@ export async function receiveFiles(
     readSurvey(source, snapshot, signal),
     pass.isFirst ? undefined : auditTree(files, pass.draft, signal),
   ]);
-  const draft = needs === undefined ? pass.draft : equip(pass.draft, needs, allowance);
+  const draft = needs === undefined ? pass.draft : addWritePrivileges(pass.draft, needs, allowance);
   const device = await findRawDevice(join(draft.directory, 'rootfs'));
   if (device !== undefined && needs?.needsArchive === true) throw refuseRawArchive();
   // An archive is always sent in full, so skip the early passes and send it only in the last one.

@@ -9,9 +9,9 @@ import { earliestNow } from '../../base/clock.ts';
 import { dropTrashItem } from '../../runtime/drop-trash-item.ts';
 import type { Informer } from '../../runtime/informer.ts';
 import type { WorkResult } from '../../runtime/work-queue.ts';
-import { commitDraft, commitStatus, say, type AgentTools } from '../agent-tools.ts';
+import { commitDraft, commitStatus, setAgentCondition, type AgentTools } from '../agent-tools.ts';
 import type { InstanceDisks } from '../instance/disk/instance-disks.ts';
-import { isForsaken } from '../storage/shared/find-orphans.ts';
+import { isUnusedByOtherMembers } from '../storage/shared/find-orphans.ts';
 import { findOwner } from '../storage/shared/stale-locks.ts';
 import { renameFromTrash } from './open-content.ts';
 
@@ -59,7 +59,7 @@ async function reportReady(
 ): Promise<void> {
   const draft = structuredClone(stored);
   draft.status = { ...draft.status, observedGeneration: stored.metadata.generation };
-  say(draft, draft.status, readyCondition, ready, deps.clock.now());
+  setAgentCondition(draft, draft.status, readyCondition, ready, deps.clock.now());
   await commitDraft(deps, resource, stored, draft, signal);
 }
 
@@ -149,7 +149,8 @@ async function erase(
     const scope = {
       isForAll: true,
       isPurge: true,
-      isForsaken: stored.spec.member === undefined && (await isForsaken(deps, volume, signal)),
+      isUnusedByOtherMembers:
+        stored.spec.member === undefined && (await isUnusedByOtherMembers(deps, volume, signal)),
     };
     const removal = await disks.remove(volume, stored.spec.pool, signal, scope);
     if (removal === 'Unreachable') return later;

@@ -4,7 +4,7 @@ import { members as resource } from '../../api/generated/resources.ts';
 import { findUpgradeObstacle, needsRebootCondition } from '../../api/cluster/upgrade.ts';
 import { describeError } from '../../base/describe-error.ts';
 import type { Informer } from '../../runtime/informer.ts';
-import { commitDraft, say, type AgentTools, type Reconcile } from '../agent-tools.ts';
+import { commitDraft, setAgentCondition, type AgentTools, type Reconcile } from '../agent-tools.ts';
 import type { RecordStore } from '../record-store.ts';
 import type { HostSystem } from './host-system.ts';
 import { planUpdate, type UpdateRecord } from './plan-update.ts';
@@ -51,9 +51,21 @@ function refuse(request: string): MemberStatusUpdate {
 function describeReboot(draft: Member, reason: string | undefined, nowMs: number): void {
   const status = (draft.status ??= {});
   if (reason !== undefined)
-    say(draft, status, needsRebootCondition, { status: 'True', reason: 'Updated', message: reason }, nowMs);
+    setAgentCondition(
+      draft,
+      status,
+      needsRebootCondition,
+      { status: 'True', reason: 'Updated', message: reason },
+      nowMs,
+    );
   else if (findCondition(status, needsRebootCondition) !== undefined)
-    say(draft, status, needsRebootCondition, { status: 'False', reason: 'Rebooted', message: '' }, nowMs);
+    setAgentCondition(
+      draft,
+      status,
+      needsRebootCondition,
+      { status: 'False', reason: 'Rebooted', message: '' },
+      nowMs,
+    );
 }
 
 async function carryOut(

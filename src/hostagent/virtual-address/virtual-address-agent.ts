@@ -6,7 +6,7 @@ import { members as resource } from '../../api/generated/resources.ts';
 import { describeError } from '../../base/describe-error.ts';
 import { canonicalIp } from '../../base/net/canonical-ip.ts';
 import type { Informer } from '../../runtime/informer.ts';
-import { commitDraft, say, type AgentTools, type Reconcile } from '../agent-tools.ts';
+import { commitDraft, setAgentCondition, type AgentTools, type Reconcile } from '../agent-tools.ts';
 import type { HostLink, VirtualAddressDriver } from './driver.ts';
 
 export interface VirtualAddressAgentDeps extends AgentTools {
@@ -34,9 +34,9 @@ export function createVirtualAddressAgent(deps: VirtualAddressAgentDeps): Reconc
       await report(deps, undefined, signal);
       return { recheckMs: settledLookMs };
     }
-    const saying = await keep(deps, desired, signal);
+    const conditionText = await keep(deps, desired, signal);
     try {
-      await report(deps, saying, signal);
+      await report(deps, conditionText, signal);
     } catch (error) {
       // Not rethrown, because the API itself may have failed, and a backoff must not delay the next check.
       deps.logger.debug({ reason: describeError(error) }, 'the virtual address could not be reported');
@@ -95,17 +95,18 @@ function isHeld(address: string, links: readonly HostLink[]): boolean {
 
 async function report(
   deps: VirtualAddressAgentDeps,
-  saying: ConditionText | undefined,
+  conditionText: ConditionText | undefined,
   signal: AbortSignal,
 ): Promise<void> {
   const stored = deps.members.get(deps.memberName);
   if (stored === undefined) return;
   const known = findCondition(stored.status, condition);
-  if (known?.status === saying?.status && known?.message === saying?.message) return;
+  if (known?.status === conditionText?.status && known?.message === conditionText?.message) return;
   const draft = structuredClone(stored);
   const status = (draft.status ??= {});
-  if (saying === undefined) status.conditions = status.conditions?.filter(({ type }) => type !== condition);
-  else say(draft, status, condition, saying, deps.clock.now());
+  if (conditionText === undefined)
+    status.conditions = status.conditions?.filter(({ type }) => type !== condition);
+  else setAgentCondition(draft, status, condition, conditionText, deps.clock.now());
   await commitDraft(deps, resource, stored, draft, signal);
 }
 

@@ -23,7 +23,7 @@ export function evaluateVolumeCopy(
 }
 
 /** Whether the local files are only a copy, although a stale cache or an old backup assigns the volume to this member. */
-export function isMereCopy(record: VolumeRecord | undefined, { status }: StorageVolume): boolean {
+export function isOnlyLocalCopy(record: VolumeRecord | undefined, { status }: StorageVolume): boolean {
   return (
     record?.isDiscarded === true || (record?.arrivesWith !== undefined && record.epoch !== status?.epoch)
   );

@@ -1,6 +1,6 @@
 import type { Instance } from '../../api/generated/instance.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
-import { isHandedOver, isHeldStill, isJoinedBy, movesAlone } from '../../api/placement/move.ts';
+import { isHandedOver, isHeldForHandover, isJoinedBy, movesAlone } from '../../api/placement/move.ts';
 import { keyBeside, keyOf } from '../../api/resource.ts';
 import type { Informer } from '../../runtime/informer.ts';
 
@@ -19,7 +19,7 @@ export function isVolumeHeld(deps: HeldVolumeDeps, key: string): boolean {
   if (volume?.status?.move === undefined) return volume === undefined || isLeavingLive(deps, volume);
   if (volume.status.move.instance === undefined) return movesAlone(volume);
   const carrier = placed.get(keyBeside(volume, volume.status.move.instance));
-  return carrier === undefined || isHeldStill(carrier);
+  return carrier === undefined || isHeldForHandover(carrier);
 }
 
 /** A snapshot pauses the VM and then resumes it, which the source of a live move must not do: the target may be writing by then. */
@@ -30,6 +30,6 @@ function isLeavingLive({ leaving, placed }: HeldVolumeDeps, volume: StorageVolum
   return [...placed.list(), ...leaving.list()].some((instance) => {
     const move = instance.status?.move;
     if (move?.from !== member || !isJoinedBy(move, name, move?.to)) return false;
-    return keyBeside(instance, name) === keyOf(volume) && (isHeldStill(instance) || isHandedOver(move));
+    return keyBeside(instance, name) === keyOf(volume) && (isHeldForHandover(instance) || isHandedOver(move));
   });
 }

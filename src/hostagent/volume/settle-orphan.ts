@@ -2,7 +2,7 @@ import { parseKey } from '../../api/resource.ts';
 import type { AgentTools } from '../agent-tools.ts';
 import type { InstanceDisks } from '../instance/disk/instance-disks.ts';
 import { ownerOfVolume } from '../instance/names.ts';
-import { isForsaken } from '../storage/shared/find-orphans.ts';
+import { isUnusedByOtherMembers } from '../storage/shared/find-orphans.ts';
 import { findOwner } from '../storage/shared/stale-locks.ts';
 import type { StrayVolumes } from './stray-volumes.ts';
 import { keyOfVolumeId } from './volume-id.ts';
@@ -35,7 +35,7 @@ export async function settleOrphan(
   const { name, namespace = 'default' } = parseKey(keyOfVolumeId(id));
   strays.set(id, { id, namespace, name, state: 'Volume', reason: 'Unknown' });
   if (!deps.isDiscarded(id)) return true;
-  if (await isForsaken(deps, id, signal))
-    await disks.remove(id, pool, signal, { isForAll: true, isForsaken: true });
+  if (await isUnusedByOtherMembers(deps, id, signal))
+    await disks.remove(id, pool, signal, { isForAll: true, isUnusedByOtherMembers: true });
   return false;
 }

@@ -11,14 +11,14 @@ import { formatKey, keyOf } from '../../api/resource.ts';
 import { describeError } from '../../base/describe-error.ts';
 import type { Informer } from '../../runtime/informer.ts';
 import type { WorkResult } from '../../runtime/work-queue.ts';
-import { commitDraft, say, type AgentTools, type Reconcile } from '../agent-tools.ts';
+import { commitDraft, setAgentCondition, type AgentTools, type Reconcile } from '../agent-tools.ts';
 import type { DiskOrigin, InstanceDisks } from '../instance/disk/instance-disks.ts';
 import { findRestore } from '../instance/disk/restore-disk.ts';
 import { findSnapshotOrigin, type SnapshotOriginDeps } from '../snapshot/find-snapshot-origin.ts';
 import { promoteVolume } from '../standby/promote-volume.ts';
 import { swapRecheckMs } from '../trash/swap-disk.ts';
 import type { Trash } from '../trash/trash.ts';
-import { isMereCopy } from './evaluate-volume-copy.ts';
+import { isOnlyLocalCopy } from './evaluate-volume-copy.ts';
 import { lastRestoreOf, restoreVolume, type RestoreVolumeDeps } from './restore-volume.ts';
 import { describeMisplaced } from './describe-misplaced.ts';
 import { swapVolume } from './swap-volume.ts';
@@ -150,12 +150,12 @@ async function keep(deps: VolumeAgentDeps, stored: StorageVolume, signal: AbortS
     await report(deps, stored, { status: 'False', reason: 'PoolNotReady', message, isStalled }, signal);
     return { recheckMs: takeUpRecheckMs };
   }
-  const path = isMereCopy(record, stored) ? undefined : await disks.find(pool, id, signal);
+  const path = isOnlyLocalCopy(record, stored) ? undefined : await disks.find(pool, id, signal);
   if (path !== undefined && movesAlone(stored)) return releaseVolume(deps, stored, path, signal);
   const restore = findRestore(stored, record);
   // A crash during a restore may leave the volume renamed for the trash, with no replacement yet. Use the path from the status
   // then.
-  const restoredPath = path ?? (isMereCopy(record, stored) ? undefined : stored.status?.path);
+  const restoredPath = path ?? (isOnlyLocalCopy(record, stored) ? undefined : stored.status?.path);
   if (restoredPath !== undefined && restore !== undefined && record !== undefined) {
     const wake = (): void => {
       deps.wake(keyOf(stored));
@@ -343,7 +343,7 @@ async function report(
   const waiting = ready.isStalled === true ? 'Blocked' : 'Waiting';
   reportReplacement(stored, status, record, ready.reason === 'Restoring' ? 'Started' : waiting);
   dateReplacement(stored, status, clock.now());
-  say(draft, status, readyCondition, ready, clock.now());
+  setAgentCondition(draft, status, readyCondition, ready, clock.now());
   await commitDraft(deps, resource, stored, draft, signal);
   if (
     ['Failed', 'Gone'].includes(ready.reason) &&

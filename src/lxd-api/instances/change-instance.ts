@@ -22,7 +22,7 @@ import { LxdError, notSupported, sync, type Reply } from '../reply.ts';
 import { resolveImage } from '../resources/resolve-image.ts';
 import {
   createOperation,
-  diskPatienceMs,
+  diskTimeoutMs,
   endOperation,
   followInstance,
   followOperation,
@@ -105,11 +105,11 @@ export async function followChange(
   call: Call,
   before: Instance,
   changed: Instance,
-  patienceMs?: number,
+  timeoutMs?: number,
 ): Promise<void> {
   if (!needsMember(before, changed)) return;
   const findNewFailure = (current: Instance) => (findFailure(before) ? undefined : findFailure(current));
-  const after = await followInstance(call, changed, evaluateApplied, patienceMs).catch(
+  const after = await followInstance(call, changed, evaluateApplied, timeoutMs).catch(
     async (error: unknown) => {
       const current = await getObject(call, instances, changed.metadata.name);
       if ((findNewFailure(current) ?? findUnresolved(current)) === undefined) throw error;
@@ -170,7 +170,7 @@ async function takeBackRestore(call: Call, before: Instance, operation: Operatio
 
 /** The Operation also waits for addresses, which may never come. LXD does not, so the Operation is then cancelled. */
 async function followUntilApplied(call: Call, { metadata }: Instance, operation: Operation): Promise<void> {
-  await followOperation(call, operation, diskPatienceMs, ({ status }) => status?.applied === true);
+  await followOperation(call, operation, diskTimeoutMs, ({ status }) => status?.applied === true);
   await followInstance(call, await getObject(call, instances, metadata.name), evaluateApplied);
   await endOperation(call, operation);
 }

@@ -21,7 +21,7 @@ import { LxdError, type Reply } from '../reply.ts';
 import { resolveImage } from '../resources/resolve-image.ts';
 import { importBackup } from '../streams/import-backup.ts';
 import { copyInstance } from './copy-instance.ts';
-import { diskPatienceMs, followInstance, startOn } from './follow.ts';
+import { diskTimeoutMs, followInstance, startOn } from './follow.ts';
 import { grantNew } from './grants.ts';
 import { readSurroundings } from './read-surroundings.ts';
 import { readLayer, readProfiles, refuseVolatile, writeInstance } from './write-layer.ts';
@@ -140,7 +140,7 @@ function stayStoppedAfterPoweroff(instance: Instance, { profiles }: Surroundings
 async function followCreation(call: Call, created: Instance): Promise<void> {
   const { clusterApi, lasting } = call;
   try {
-    const ready = await followInstance(call, created, classifyProgress, diskPatienceMs);
+    const ready = await followInstance(call, created, classifyProgress, diskTimeoutMs);
     if (ready === undefined && created.spec.ephemeral !== true)
       throw new Error('The instance was deleted meanwhile');
   } catch (error) {

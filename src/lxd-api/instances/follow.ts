@@ -15,13 +15,13 @@ import { pathOf } from '../collection.ts';
 import type { Reply } from '../reply.ts';
 
 /** A disk that is being written reports no progress. */
-export const diskPatienceMs = longestDiskWorkMs;
+export const diskTimeoutMs = longestDiskWorkMs;
 
 /** Enough for a pool or network that was just created, or for a few retries. Muster itself would keep trying. */
-const troublePatienceMs = 10_000;
-const addressPatienceMs = 3_000;
+const problemTimeoutMs = 10_000;
+const addressTimeoutMs = 3_000;
 /** Enough for a grant that was just added to reach the controller and the member. */
-const grantPatienceMs = 1_500;
+const grantTimeoutMs = 1_500;
 
 export function resourcesOf(call: Call, name: string): NonNullable<OperationOrder['resources']> {
   // The paths omit `?project=`, as in LXD 5.0, because clients take the name from the end of the path.
@@ -42,7 +42,7 @@ export function followInstance(
   call: Call,
   instance: Instance,
   evaluate: (current: Instance) => Progress,
-  patienceMs?: number,
+  timeoutMs?: number,
 ): Promise<Instance | undefined> {
   // `NotAllowed` is not final if the Cluster already has the grant, because the controller may not have seen it yet.
   const isAwaitingGrant = (current: Instance): boolean =>
@@ -57,11 +57,9 @@ export function followInstance(
     return findUnplaced(current) ?? progress.message;
   };
   const patience = (current: Instance): number | undefined => {
-    if (isAwaitingGrant(current)) return troublePatienceMs;
-    if (isRefused(current)) return isGranting(call, call.namespace) ? troublePatienceMs : grantPatienceMs;
-    return findUnplaced(current) !== undefined || hasReason(current, 'Failed')
-      ? troublePatienceMs
-      : patienceMs;
+    if (isAwaitingGrant(current)) return problemTimeoutMs;
+    if (isRefused(current)) return isGranting(call, call.namespace) ? problemTimeoutMs : grantTimeoutMs;
+    return findUnplaced(current) !== undefined || hasReason(current, 'Failed') ? problemTimeoutMs : timeoutMs;
   };
   return waitFor(call, instances, instance, check, patience);
 }
@@ -90,7 +88,7 @@ export function createOperation(
 export async function followOperation(
   call: Call,
   created: Operation,
-  patienceMs = diskPatienceMs,
+  timeoutMs = diskTimeoutMs,
   isEnough: (current: Operation) => boolean = () => false,
 ): Promise<void> {
   const check = (current: Operation): string | true => {
@@ -100,14 +98,14 @@ export async function followOperation(
       throw new Error(`${message}; Operation ${created.metadata.name} continues once that is fixed`);
     return current.status?.progress ?? 'waiting for a controller';
   };
-  const last = await waitUntil(call, operations, created, check, patienceMs);
+  const last = await waitUntil(call, operations, created, check, timeoutMs);
   const { phase, message } = last.status?.outcome ?? {};
   if (hasFinished(last) && phase !== 'Succeeded') throw new Error(message);
 }
 
 /** For an Operation that only waits for addresses: cancels it unless they come at once. */
 export async function endOperation(call: Call, operation: Operation): Promise<void> {
-  await followOperation(call, operation, addressPatienceMs).catch(() =>
+  await followOperation(call, operation, addressTimeoutMs).catch(() =>
     call.clusterApi.delete(operations, operation.metadata, {}, call.signal).catch(ignoreReasons('Forbidden')),
   );
 }

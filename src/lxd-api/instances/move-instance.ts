@@ -4,7 +4,7 @@ import { instances, profiles } from '../../api/generated/resources.ts';
 import { buildRenamed } from '../../api/instance/build-renamed.ts';
 import { expandPresent } from '../../api/instance/expand-instance.ts';
 import { classifyProgress, type Progress } from '../../api/instance/instance-progress.ts';
-import { describeMoveProgress, findMoveHindrance, isAtTarget } from '../../api/placement/move-target.ts';
+import { describeMoveProgress, readMoveBlocker, isAtTarget } from '../../api/placement/move-target.ts';
 import { buildCancelPatch } from '../../api/placement/move.ts';
 import { withdrawRename } from '../../operations/withdraw-rename.ts';
 import { waitFor } from '../../runtime/wait-for.ts';
@@ -16,7 +16,7 @@ import { requirePool } from '../resources/volumes/volume-access.ts';
 import { startTransfer } from '../run-transfer.ts';
 import { followChange, isUp } from './change-instance.ts';
 import { readPlacement } from './create-instance.ts';
-import { diskPatienceMs, followInstance, startOn } from './follow.ts';
+import { diskTimeoutMs, followInstance, startOn } from './follow.ts';
 import { grantLike, revokeAutomatic } from './grants.ts';
 import { getInstance } from './read-surroundings.ts';
 import { listSnapshots } from './snapshot-routes.ts';
@@ -109,7 +109,7 @@ async function moveToPool(
     spec: { ...stored.spec, moveToPool: pool, devices: { ...stored.spec.devices, [name]: device } },
   }));
   return startOn(call, instance, migrating, async (lasting) => {
-    await followChange(lasting, instance, changed, diskPatienceMs);
+    await followChange(lasting, instance, changed, diskTimeoutMs);
     await patchInstance(lasting, instance, { spec: { moveToPool: null } });
   });
 }
@@ -124,17 +124,17 @@ async function move(call: Call, instance: Instance, target: string, name: string
     let last = changed;
     const evaluate = (current: Instance): Progress => {
       if (isAtTarget((last = current), target)) return classifyProgress(current);
-      const hindrance = findMoveHindrance(current);
-      const message = hindrance ?? describeMoveProgress(current) ?? 'waiting for a controller';
+      const blocker = readMoveBlocker(current);
+      const message = blocker ?? describeMoveProgress(current) ?? 'waiting for a controller';
       report({ fs_progress: message });
-      return { kind: 'waiting', isStalled: hindrance !== undefined, isMemberOffline: false, message };
+      return { kind: 'waiting', isStalled: blocker !== undefined, isMemberOffline: false, message };
     };
     try {
-      if ((await followInstance(lasting, changed, evaluate, diskPatienceMs)) === undefined)
+      if ((await followInstance(lasting, changed, evaluate, diskTimeoutMs)) === undefined)
         throw new Error('The instance was deleted meanwhile');
     } catch (error) {
       // Revert the request: in LXD a failed move is not retried later.
-      if (findMoveHindrance(last) !== undefined && !isAtTarget(last, target))
+      if (readMoveBlocker(last) !== undefined && !isAtTarget(last, target))
         await patchInstance({ ...lasting, signal: lasting.lasting }, last, buildCancelPatch(last));
       throw error;
     }

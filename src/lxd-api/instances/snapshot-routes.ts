@@ -18,7 +18,7 @@ import { sendInstance } from '../migration/send-instance.ts';
 import { changeObject, checkName, listObjects, requireFreeName } from '../objects.ts';
 import { LxdError, notFound, sync, type Reply } from '../reply.ts';
 import { create, waitUntilReady, discard, remove } from '../resources/writes.ts';
-import { diskPatienceMs, resourcesOf, startOn } from './follow.ts';
+import { diskTimeoutMs, resourcesOf, startOn } from './follow.ts';
 import { getInstance, readSurroundings } from './read-surroundings.ts';
 import { readOnlyFields } from './write-layer.ts';
 
@@ -91,7 +91,7 @@ export async function followSnapshot(call: Call, created: Snapshot): Promise<voi
     if (created.spec.replaces === undefined && isTorn(status?.capture)) throw new Error(tornMessage);
     return isTrue(status, 'Ready') || message;
   };
-  await waitUntil(call, snapshots, created, check, diskPatienceMs).catch(async (error: unknown) => {
+  await waitUntil(call, snapshots, created, check, diskTimeoutMs).catch(async (error: unknown) => {
     // Delete the Snapshot, which would otherwise be taken at some later time.
     await discard(call, snapshots, created);
     throw error;

@@ -60,7 +60,7 @@ export function waitUntilReady<T extends Conditioned>(
   call: Call,
   resource: Resource<T>,
   object: T,
-  patienceMs?: number,
+  timeoutMs?: number,
 ): Promise<T> {
   return waitUntil(
     call,
@@ -73,7 +73,7 @@ export function waitUntilReady<T extends Conditioned>(
       if (isTrue(status, 'Stalled')) throw new LxdError(500, text);
       return ready.status === 'True' || text;
     },
-    patienceMs,
+    timeoutMs,
   );
 }
 

@@ -1,5 +1,5 @@
 import { asObject, type JsonObject } from '../../base/json-object.ts';
-import { DocumentError, formatRemark, type Place } from '../../documents/document-error.ts';
+import { DocumentError, formatDiagnostic, type Place } from '../../documents/document-error.ts';
 import { Fields } from '../../documents/fields.ts';
 import { childOf, textOf, type MappingNode, type YamlNode } from '../../documents/node.ts';
 import { toJson, type Schema } from '../../documents/to-json.ts';
@@ -84,7 +84,7 @@ function readStrictly(node: MappingNode, schema: Schema, { note }: Site): JsonOb
   const { value, unknownKeys, warnings } = toJson(node, schema);
   const [unknown] = unknownKeys;
   if (unknown !== undefined) throw new DocumentError(unknown, unknown.problem);
-  for (const warning of warnings) note(formatRemark(warning));
+  for (const warning of warnings) note(formatDiagnostic(warning));
   return asObject(value);
 }
 

@@ -2,7 +2,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { isApiError } from '../../api/api-error.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
 import { withoutOwners } from '../../api/without-owners.ts';
-import type { Remark } from '../../documents/document-error.ts';
+import type { Diagnostic } from '../../documents/document-error.ts';
 import type { ClusterApi } from '../../runtime/cluster-api.ts';
 import { describeRefusal } from '../describe-refusal.ts';
 import { explainRefusal } from '../explain-keys.ts';
@@ -70,8 +70,8 @@ export async function applyObjects(
   objects: readonly PlannedObject[],
   manner: Manner,
   signal: AbortSignal,
-): Promise<readonly Remark[]> {
-  const problems: Remark[] = [];
+): Promise<readonly Diagnostic[]> {
+  const problems: Diagnostic[] = [];
   for (const planned of objects) {
     const known = recall(deps, planned);
     if (known !== undefined && (manner.isDryRun || known.drift === undefined)) continue;
@@ -110,7 +110,7 @@ export function toProblem(
   { key: _key, resource: _resource, object, unknownKeys, ...place }: PlannedObject,
   error: unknown,
   signal: AbortSignal,
-): Remark {
+): Diagnostic {
   signal.throwIfAborted();
   if (isApiError(error, 'ServiceUnavailable', 'Timeout')) throw error;
   const explained = explainRefusal({ object, unknownKeys }, error);

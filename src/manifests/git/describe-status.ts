@@ -1,7 +1,7 @@
 import { erasureWithheldReason, shortenCommit, type GitCommit } from '../../api/cluster/git.ts';
 import { findCondition, type ConditionText } from '../../api/conditions.ts';
 import type { GitRepository, GitRepositoryStatus } from '../../api/generated/git-repository.ts';
-import type { Remark } from '../../documents/document-error.ts';
+import type { Diagnostic } from '../../documents/document-error.ts';
 import { describeRef } from '../object-ref.ts';
 import { formatBriefly, summarize } from '../problems-condition.ts';
 import { describeCommit } from './enforce-commit.ts';
@@ -14,7 +14,7 @@ export interface Pass {
   /** The fetch result for this generation. Absent while the fetch is in progress. */
   readonly fetched: Fetched | undefined;
   /** The problems of the stored commit. */
-  readonly problems: readonly Remark[];
+  readonly problems: readonly Diagnostic[];
 }
 
 export interface Report {
@@ -22,7 +22,7 @@ export interface Report {
   readonly ready: ConditionText | undefined;
   readonly drifted?: ConditionText;
   /** The warnings about the enforced commit. If absent, the condition is left unchanged. */
-  readonly warnings?: readonly Remark[];
+  readonly warnings?: readonly Diagnostic[];
   readonly fields?: Omit<GitRepositoryStatus, 'conditions'>;
 }
 

@@ -3,7 +3,7 @@ import { shortenCommit, type GitCommit } from '../../api/cluster/git.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
 import type { Clock } from '../../base/clock.ts';
 import type { Logger } from '../../base/logger.ts';
-import type { Remark } from '../../documents/document-error.ts';
+import type { Diagnostic } from '../../documents/document-error.ts';
 import type { ClusterApi } from '../../runtime/cluster-api.ts';
 import type { EventRecorder } from '../../runtime/record-event.ts';
 import { inventoryName, parseInventory, withVanished, writeInventory } from '../inventory.ts';
@@ -40,7 +40,7 @@ export async function enforceCommit(
   state: RepositoryState,
   kept: Kept,
   signal: AbortSignal,
-): Promise<readonly Remark[]> {
+): Promise<readonly Diagnostic[]> {
   const guard = new ErasureGuard(deps, state, kept);
   const problems = await applyAndPrune({ ...deps, guard }, state, kept, signal);
   for (const [key, one] of guard.withheld) {
@@ -56,7 +56,7 @@ async function applyAndPrune(
   state: RepositoryState,
   kept: Kept,
   signal: AbortSignal,
-): Promise<readonly Remark[]> {
+): Promise<readonly Diagnostic[]> {
   const { guard } = deps;
   const { repository, fetched } = state;
   const { plan, stored, done, isApplied } = kept;

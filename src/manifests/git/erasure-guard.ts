@@ -4,7 +4,7 @@ import type { KubernetesObject } from '../../api/meta.ts';
 import type { Plan, PlanChange } from '../../api/plan.ts';
 import { describeError } from '../../base/describe-error.ts';
 import { briefLine } from '../../base/plain-line.ts';
-import type { Remark } from '../../documents/document-error.ts';
+import type { Diagnostic } from '../../documents/document-error.ts';
 import { describeRef, formatRef, refOf } from '../object-ref.ts';
 import { applyObjects, recall, type ApplyDeps, type Manner } from './apply-objects.ts';
 import type { Erasure, Loss, Withheld } from './erasure.ts';
@@ -38,7 +38,7 @@ export class ErasureGuard {
   }
 
   /** Applies the objects that may differ from the commit. Returns the problems. */
-  apply(manner: Manner, signal: AbortSignal): Promise<readonly Remark[]> {
+  apply(manner: Manner, signal: AbortSignal): Promise<readonly Diagnostic[]> {
     const { objects } = this.#kept.plan;
     if (manner.isDryRun) return applyObjects(this.#deps, objects, manner, signal);
     const due = objects.filter((planned) => {
@@ -69,7 +69,7 @@ export class ErasureGuard {
     objects: readonly PlannedObject[],
     manner: Manner,
     signal: AbortSignal,
-  ): Promise<readonly Remark[]> {
+  ): Promise<readonly Diagnostic[]> {
     const [first] = objects;
     if (first === undefined) return [];
     const changes = objects.map(({ object }): PlanChange => ({ action: 'Apply', object }));

@@ -3,7 +3,7 @@ import type { GitContent } from '../../api/cluster/git.ts';
 import { systemClock } from '../../base/clock.ts';
 import { maxJsonValues } from '../../base/json-limits.ts';
 import { createPacer } from '../../base/pacer.ts';
-import type { Remark } from '../../documents/document-error.ts';
+import type { Diagnostic } from '../../documents/document-error.ts';
 import { createExpansionBudget, type ExpansionBudget } from '../../documents/limits.ts';
 import { childOf, textOf, type YamlNode } from '../../documents/node.ts';
 import { prepareEvents } from '../../documents/read-events.ts';
@@ -18,7 +18,7 @@ import {
 import { createSchemaFinder, type FindSchema } from '../schemas.ts';
 
 export interface ParsedCommit extends Pick<GitContent, 'isBuilt'> {
-  readonly files: readonly (ParsedFile | Remark)[];
+  readonly files: readonly (ParsedFile | Diagnostic)[];
 }
 
 // The size limit is the API's own limit for YAML, because parsing blocks this member from serving requests.
@@ -36,7 +36,7 @@ export async function parseCommit(
 ): Promise<ParsedCommit> {
   const budget = createExpansionBudget(files.reduce((sum, { text }) => sum + text.length, 0));
   const pace = createPacer(systemClock);
-  const parsed: (ManifestNodes | Remark)[] = [];
+  const parsed: (ManifestNodes | Diagnostic)[] = [];
   let count = 0;
   for (const manifest of files) {
     const found = await parsePieces({ ...manifest, isChosen: isAsKubectl }, isBuilt, budget, pace);
@@ -75,7 +75,7 @@ async function readInTurns(
 }
 
 async function listOwnDefinitions(
-  parsed: readonly (ManifestNodes | Remark)[],
+  parsed: readonly (ManifestNodes | Diagnostic)[],
   pace: Pace,
 ): Promise<readonly Definition[]> {
   const nodes = parsed
@@ -95,7 +95,7 @@ async function parsePieces(
   isBuilt: boolean,
   budget: ExpansionBudget,
   pace: Pace,
-): Promise<ManifestNodes | Remark> {
+): Promise<ManifestNodes | Diagnostic> {
   const { file, text } = manifest;
   if (file.length > longestPath)
     return { file: file.slice(0, 200), problem: `its name has more than ${longestPath} characters` };

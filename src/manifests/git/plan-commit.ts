@@ -5,7 +5,7 @@ import type { GitRepository } from '../../api/generated/git-repository.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
 import type { Resource } from '../../api/resource.ts';
 import { isJsonObject } from '../../base/json-object.ts';
-import type { Remark } from '../../documents/document-error.ts';
+import type { Diagnostic } from '../../documents/document-error.ts';
 import { buildDesired } from '../apply-manifest.ts';
 import type { Inventory } from '../inventory.ts';
 import { listDefined, type Kinds } from '../kinds.ts';
@@ -13,7 +13,7 @@ import { describeRef, formatRef, refOf } from '../object-ref.ts';
 import { planDirectory, type DesiredObject } from '../plan-directory.ts';
 import type { ParsedCommit } from './parse-commit.ts';
 
-export interface PlannedObject extends Omit<Remark, 'problem'> {
+export interface PlannedObject extends Omit<Diagnostic, 'problem'> {
   /** The key that identifies the object, from `formatRef`. */
   readonly key: string;
   readonly resource: Resource<KubernetesObject>;
@@ -26,8 +26,8 @@ export interface CommitPlan {
   /** The commit's objects, in the order in which they are applied. */
   readonly objects: readonly PlannedObject[];
   readonly inventory: Inventory;
-  readonly problems: readonly Remark[];
-  readonly warnings: readonly Remark[];
+  readonly problems: readonly Diagnostic[];
+  readonly warnings: readonly Diagnostic[];
 }
 
 type Named = Pick<GitRepository, 'metadata'>;
@@ -47,9 +47,9 @@ export function planCommit(repository: Named, { files, isBuilt }: ParsedCommit, 
   // Plans again if the commit defines new kinds, because only now is it known whether their objects are namespaced.
   const plan = coming.some((kind) => known.find(kind) === undefined) ? planWith(kinds) : first;
   const { apply, inventory } = plan;
-  const placeOf = ({ file, line }: Omit<Remark, 'problem'>) =>
+  const placeOf = ({ file, line }: Omit<Diagnostic, 'problem'>) =>
     isBuilt || line === undefined ? { file } : { file, line };
-  const relocate = (found: Remark): Remark => ({ ...placeOf(found), problem: found.problem });
+  const relocate = (found: Diagnostic): Diagnostic => ({ ...placeOf(found), problem: found.problem });
   const problems = plan.problems.map(relocate);
   const objects = apply.flatMap((desired): PlannedObject[] => {
     const ref = refOf(desired.object);

@@ -1,6 +1,6 @@
 import type { GitContent, GitError } from '../../api/cluster/git.ts';
 import type { GitRepository, GitRepositoryStatus } from '../../api/generated/git-repository.ts';
-import type { Remark } from '../../documents/document-error.ts';
+import type { Diagnostic } from '../../documents/document-error.ts';
 import type { Kinds } from '../kinds.ts';
 import type { Pruning } from '../prune-objects.ts';
 import type { Finding } from './apply-objects.ts';
@@ -37,7 +37,7 @@ export type Hold = NonNullable<GitRepositoryStatus['held']>;
 export interface Refusal {
   /** Identifies the fetch result that was rejected. */
   readonly about: string;
-  readonly problems: readonly Remark[];
+  readonly problems: readonly Diagnostic[];
   /** Set if the commit has no problems, and waits for approval. */
   readonly hold?: Hold;
   readonly tries: number;

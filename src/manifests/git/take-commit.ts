@@ -3,7 +3,7 @@ import { isApiError } from '../../api/api-error.ts';
 import { configMaps } from '../../api/builtin.ts';
 import type { GitRepository } from '../../api/generated/git-repository.ts';
 import type { Clock } from '../../base/clock.ts';
-import type { Remark } from '../../documents/document-error.ts';
+import type { Diagnostic } from '../../documents/document-error.ts';
 import type { ClusterApi } from '../../runtime/cluster-api.ts';
 import { inventoryName, mergeInventories, parseInventory, writeInventory } from '../inventory.ts';
 import { listKinds, readDefinitions } from '../kinds.ts';
@@ -90,7 +90,7 @@ async function evaluate(
   repository: GitRepository,
   { stored, plan }: Kept,
   signal: AbortSignal,
-): Promise<readonly Remark[]> {
+): Promise<readonly Diagnostic[]> {
   const file = stored.path ?? '.';
   if (plan.problems.length > 0) return plan.problems;
   if (plan.objects.length === 0 && repository.spec.allowEmpty !== true) {
@@ -109,7 +109,7 @@ async function store(
   repository: GitRepository,
   { stored, plan }: Kept,
   signal: AbortSignal,
-): Promise<readonly Remark[]> {
+): Promise<readonly Diagnostic[]> {
   // The inventory and the commit are stored before any object is applied, so that a new leader can resume, and knows every
   // object that may have been created.
   const source = { id: inventoryIdOf(repository), directory: nameSource(repository) };

@@ -1,6 +1,6 @@
 import { isApiError, limitRequiredCause } from '../../api/api-error.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
-import type { Remark } from '../../documents/document-error.ts';
+import type { Diagnostic } from '../../documents/document-error.ts';
 import { isSameRequest } from '../../runtime/commit.ts';
 import { formatKind, listDefined } from '../kinds.ts';
 import { applyPlanned, recall, toProblem, type ApplyDeps } from './apply-objects.ts';
@@ -13,8 +13,8 @@ export async function tryCommit(
   deps: ApplyDeps,
   objects: readonly PlannedObject[],
   signal: AbortSignal,
-): Promise<readonly Remark[]> {
-  const problems: Remark[] = [];
+): Promise<readonly Diagnostic[]> {
+  const problems: Diagnostic[] = [];
   const coming = new Set<string>();
   const expect = (planned: PlannedObject): void => {
     for (const thing of listBrought(planned)) coming.add(thing);

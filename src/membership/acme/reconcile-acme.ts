@@ -130,25 +130,26 @@ async function notify(deps: PassDeps, report: AcmeReport | undefined, signal: Ab
   if (stored === undefined) return;
   const draft = structuredClone(stored);
   const status = (draft.status ??= {});
-  const { saying } = report ?? {};
+  const { conditionText } = report ?? {};
   status.acme = report?.status;
   if (report === undefined)
     status.conditions = status.conditions?.filter(({ type }) => type !== conditionType);
-  if (saying !== undefined) setCondition(status, { type: conditionType, ...saying }, clock.now());
+  if (conditionText !== undefined)
+    setCondition(status, { type: conditionType, ...conditionText }, clock.now());
   try {
     await commit(clusterApi, { resource: clusters, stored, draft, fieldManager }, signal);
   } catch (error) {
     if (!isApiError(error, 'Conflict')) throw error;
     return notify(deps, report, signal);
   }
-  if (saying !== undefined) announce(deps, stored, saying);
+  if (conditionText !== undefined) announce(deps, stored, conditionText);
 }
 
-function announce({ events, logger }: PassDeps, stored: Cluster, saying: ConditionText): void {
-  if (findCondition(stored.status, conditionType)?.message === saying.message) return;
-  const isTrouble = saying.status === 'False' && saying.reason !== 'Ordering';
-  logger[isTrouble ? 'warn' : 'info']({ reason: saying.reason }, saying.message);
-  events.record(stored, isTrouble ? 'Warning' : 'Normal', saying.reason, saying.message);
+function announce({ events, logger }: PassDeps, stored: Cluster, conditionText: ConditionText): void {
+  if (findCondition(stored.status, conditionType)?.message === conditionText.message) return;
+  const isProblem = conditionText.status === 'False' && conditionText.reason !== 'Ordering';
+  logger[isProblem ? 'warn' : 'info']({ reason: conditionText.reason }, conditionText.message);
+  events.record(stored, isProblem ? 'Warning' : 'Normal', conditionText.reason, conditionText.message);
 }
 
 function digestOf(settings: AcmeSettings): string {

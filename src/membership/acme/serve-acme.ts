@@ -50,7 +50,7 @@ export async function serveAcme(deps: ServeAcmeDeps, signal: AbortSignal): Promi
       const isAsked = settings.domains.length > 0 && settings.agreeToTerms && settings.dnsHook === undefined;
       const closed = await listener.listenAt(isAsked ? settings.httpPort : undefined).catch(describeError);
       const shown = show(deps, settings, issued.get(), member.get());
-      const saying: ConditionText | undefined =
+      const conditionText: ConditionText | undefined =
         typeof closed === 'string'
           ? {
               status: 'False',
@@ -58,7 +58,7 @@ export async function serveAcme(deps: ServeAcmeDeps, signal: AbortSignal): Promi
               message: `HTTP-01 challenges cannot be answered here: ${closed}`,
             }
           : shown;
-      const isTold = await report(deps, member.get(), saying, signal);
+      const isTold = await report(deps, member.get(), conditionText, signal);
       await changes.wait(isTold && closed === undefined ? lookEveryMs : retryMs, signal);
     }
   } finally {
@@ -132,15 +132,15 @@ function listOwnNames(member: Member | undefined): readonly string[] {
 async function report(
   { clusterApi, context }: ServeAcmeDeps,
   member: Member | undefined,
-  saying: ConditionText | undefined,
+  conditionText: ConditionText | undefined,
   signal: AbortSignal,
 ): Promise<boolean> {
-  if (member === undefined || findCondition(member.status, conditionType)?.message === saying?.message)
+  if (member === undefined || findCondition(member.status, conditionType)?.message === conditionText?.message)
     return true;
   const edit = (status: MemberStatus): void => {
-    if (saying === undefined)
+    if (conditionText === undefined)
       status.conditions = status.conditions?.filter(({ type }) => type !== conditionType);
-    else setCondition(status, { type: conditionType, ...saying }, context.clock.now());
+    else setCondition(status, { type: conditionType, ...conditionText }, context.clock.now());
   };
   try {
     return (

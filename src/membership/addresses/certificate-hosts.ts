@@ -3,7 +3,7 @@ import { isIP } from 'node:net';
 import { showIdentity } from '../authority/shown-identity.ts';
 import { isWildcard, parseAddress } from '../client/address.ts';
 import { signIdentity } from '../files/sign-identity.ts';
-import type { AddressesDeps, Whereabouts } from './whereabouts.ts';
+import type { AddressesDeps, MemberEndpoints } from './member-endpoints.ts';
 import type { DesiredListeners } from './plan-listeners.ts';
 
 /** Returns the names and IP addresses at which this member is reached. Its certificate must cover all of them. */
@@ -24,7 +24,7 @@ export function listCertificateHosts(
 /** Reissues the member's certificate if it does not cover all of `hosts`. */
 export async function certify(
   { context, apiServer }: AddressesDeps,
-  at: Whereabouts,
+  at: MemberEndpoints,
   hosts: readonly string[],
 ): Promise<void> {
   const { dataDir, identity, clock, logger } = context;

@@ -9,7 +9,7 @@ import { credentialsOf } from '../standing/ask-standing.ts';
 import { explainListenError } from './api-listeners.ts';
 import { certify } from './certificate-hosts.ts';
 import { chooseNextListen } from './choose-listen.ts';
-import type { AddressesDeps, Whereabouts } from './whereabouts.ts';
+import type { AddressesDeps, MemberEndpoints } from './member-endpoints.ts';
 import { reachPath, type ReachAnswer, type ReachRequest } from './reach-route.ts';
 import { findUnknownName } from './resolve-names.ts';
 
@@ -23,7 +23,7 @@ const reachLimits = { connectMs: 1_000, replyMs: 5_000 };
  */
 export async function moveAddress(
   deps: AddressesDeps,
-  at: Whereabouts,
+  at: MemberEndpoints,
   to: string,
   signal: AbortSignal,
 ): Promise<string | undefined> {

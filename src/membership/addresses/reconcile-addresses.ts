@@ -13,7 +13,7 @@ import { createApiListeners } from './api-listeners.ts';
 import { certify, listCertificateHosts } from './certificate-hosts.ts';
 import { chooseListen } from './choose-listen.ts';
 import { moveAddress } from './move-address.ts';
-import type { AddressesDeps, Whereabouts } from './whereabouts.ts';
+import type { AddressesDeps, MemberEndpoints } from './member-endpoints.ts';
 import { planListeners, type DesiredListeners } from './plan-listeners.ts';
 import { createNameResolver } from './resolve-names.ts';
 
@@ -27,7 +27,7 @@ const fieldManager = 'muster-addresses';
 export async function reconcileAddresses(deps: AddressesDeps, signal: AbortSignal): Promise<void> {
   const { context, consensus, apiServer, members: informer, clusters } = deps;
   const { config, identity, clock, logger } = context;
-  const at: Whereabouts = {
+  const at: MemberEndpoints = {
     config,
     certPem: identity.member.certPem,
     certifiedFor: '',
@@ -56,7 +56,7 @@ export async function reconcileAddresses(deps: AddressesDeps, signal: AbortSigna
 }
 
 /** Reconciles once. Returns true if only a change to the Member or the Cluster, not to host addresses, can need more work. */
-async function look(deps: AddressesDeps, at: Whereabouts, signal: AbortSignal): Promise<boolean> {
+async function look(deps: AddressesDeps, at: MemberEndpoints, signal: AbortSignal): Promise<boolean> {
   const own = deps.members.get(at.config.name);
   if (own === undefined || (await handOver(deps, at, own, signal))) return false;
   const { address, clientAddresses: addresses = [] } = own.spec;
@@ -79,7 +79,7 @@ async function look(deps: AddressesDeps, at: Whereabouts, signal: AbortSignal): 
 /** Copies addresses that init, join or an offline edit left in the config to the Member. Returns whether there were any. */
 async function handOver(
   { context, clusterApi }: AddressesDeps,
-  at: Whereabouts,
+  at: MemberEndpoints,
   own: Member,
   signal: AbortSignal,
 ): Promise<boolean> {
@@ -100,7 +100,7 @@ async function handOver(
 
 async function report(
   { context: { clock, config: atStart, logger }, clusterApi }: AddressesDeps,
-  { config: { address }, listeners }: Whereabouts,
+  { config: { address }, listeners }: MemberEndpoints,
   own: Member,
   problems: readonly string[],
   signal: AbortSignal,
@@ -113,7 +113,7 @@ async function report(
     address !== atStart.address;
   if (known === undefined && problems.length === 0 && !isAsked) return;
   const told = [address, ...listeners.list()].join(', ');
-  const saying =
+  const conditionText =
     problems.length === 0
       ? ({ status: 'True', reason: 'Listening', message: `it listens on ${told}` } as const)
       : ({ status: 'False', reason: 'CannotListen', message: problems.join('; ') } as const);
@@ -121,11 +121,11 @@ async function report(
   const draft = { ...own, status: own.spec.address === address ? status : { ...status, address } };
   setCondition(
     draft.status,
-    { type: 'Listening', ...saying, observedGeneration: own.metadata.generation },
+    { type: 'Listening', ...conditionText, observedGeneration: own.metadata.generation },
     clock.now(),
   );
   await commit(clusterApi, { resource: members, stored: own, draft, fieldManager }, signal);
-  if (problems.length > 0 && known?.message !== saying.message)
+  if (problems.length > 0 && known?.message !== conditionText.message)
     logger.warn({ problems }, 'cannot listen on every client address');
 }
 

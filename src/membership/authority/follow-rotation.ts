@@ -81,7 +81,7 @@ async function report(
 ): Promise<boolean> {
   const { config, clock, logger } = context;
   const { exchange } = duty;
-  const saying =
+  const conditionText =
     duty.kind === 'missed'
       ? ({ status: 'False', reason: 'Missed', message: duty.problem } as const)
       : ({ status: 'True', reason: exchange.step, message: describeStep(exchange) } as const);
@@ -91,7 +91,7 @@ async function report(
     { name: config.name, fieldManager: 'muster-authority' },
     (status) => {
       status.rotationID = viewOf(exchange).id;
-      setCondition(status, { type: memberRotationCondition, ...saying }, clock.now());
+      setCondition(status, { type: memberRotationCondition, ...conditionText }, clock.now());
     },
     signal,
   );

@@ -104,13 +104,14 @@ async function look(
   const custom = await showCustom(deps, brought, shown);
   const news: ConditionText[] = [];
   const edit = (status: MemberStatus, { metadata }: Member): void => {
-    const report = (type: string, saying: ConditionText): void => {
+    const report = (type: string, conditionText: ConditionText): void => {
       const before = findCondition(status, type);
       const observedGeneration = metadata.generation;
-      setCondition(status, { type, ...saying, observedGeneration }, context.clock.now());
+      setCondition(status, { type, ...conditionText, observedGeneration }, context.clock.now());
       // Record no Event for a certificate that is valid from the start.
-      const isNews = before === undefined ? saying.status !== 'True' : before.reason !== saying.reason;
-      if (isNews) news.push(saying);
+      const isNews =
+        before === undefined ? conditionText.status !== 'True' : before.reason !== conditionText.reason;
+      if (isNews) news.push(conditionText);
     };
     report(memberCondition, own);
     status.customCertificateSha256 = shown.fingerprint;

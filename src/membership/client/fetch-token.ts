@@ -29,7 +29,7 @@ export interface FetchTokenOptions extends TrustRequest {
 }
 
 const limits = { connectMs: 5_000, replyMs: 30_000 };
-const patienceMs = 30_000;
+const timeoutMs = 30_000;
 const retryMs = 1_000;
 
 /** Exchanges the trust password for a join token. The password is sent only to servers that match the fingerprint. */
@@ -37,7 +37,7 @@ export async function fetchToken(
   { addressOfMember, fingerprint, name, password }: FetchTokenOptions,
   clock: Clock,
 ): Promise<string> {
-  using deadline = createDeadline(clock, patienceMs, 'requesting a join token');
+  using deadline = createDeadline(clock, timeoutMs, 'requesting a join token');
   const { signal } = deadline;
   const caPem = await fetchAuthority(addressOfMember, fingerprint, { clock, signal }).catch(
     (error: unknown) => {
@@ -66,5 +66,5 @@ export async function fetchToken(
     if (reply.code < 500 && reply.code !== 307) throw new OperatorError(`the cluster refused: ${problem}`);
     await pause(clock, retryMs, signal);
   }
-  throw new OperatorError(`no member issued a token within ${patienceMs / 1_000} s: ${problem}`);
+  throw new OperatorError(`no member issued a token within ${timeoutMs / 1_000} s: ${problem}`);
 }

@@ -38,14 +38,14 @@ export async function watchClock(deps: ReportDeps, signal: AbortSignal): Promise
   while (!isAborted(signal)) {
     if (file.isWritten && !existsSync(clockFileOf(dataDir)) && clock.read().trust === 'unconfirmed')
       clock.confirm(clock.host.now(), clock.monotonicMs());
-    const saying = await checkClock(deps, signal);
+    const conditionText = await checkClock(deps, signal);
     const [written, reported] = await Promise.allSettled([
       recordTime(dataDir, clock, witnesses),
-      report(deps, saying, signal),
+      report(deps, conditionText, signal),
     ]);
     if (written.status === 'fulfilled') file.isWritten = true;
     else logger.debug({ cause: describeError(written.reason) }, 'cannot record the time');
-    const waitMs = saying.status === 'True' ? trustedMs : doubtedMs;
+    const waitMs = conditionText.status === 'True' ? trustedMs : doubtedMs;
     await changes.wait(reported.status === 'fulfilled' && reported.value ? waitMs : retryMs, signal);
   }
 }
@@ -105,17 +105,20 @@ function describeClock(clock: MemberClock, isDisputed: boolean, file: string): C
 
 async function report(
   { clock, clusterApi, config, events }: ReportDeps,
-  saying: ConditionText,
+  conditionText: ConditionText,
   signal: AbortSignal,
 ): Promise<boolean> {
   const member = await editOwnStatus(
     clusterApi,
     { name: config.name, fieldManager: 'muster-clock' },
-    (status) => void setCondition(status, { type: clockCondition, ...saying }, clock.now()),
+    (status) => void setCondition(status, { type: clockCondition, ...conditionText }, clock.now()),
     signal,
   );
   if (member === undefined) return false;
-  if (saying.status !== 'True' && findCondition(member.status, clockCondition)?.reason !== saying.reason)
-    events.record(member, 'Warning', saying.reason, saying.message);
+  if (
+    conditionText.status !== 'True' &&
+    findCondition(member.status, clockCondition)?.reason !== conditionText.reason
+  )
+    events.record(member, 'Warning', conditionText.reason, conditionText.message);
   return true;
 }

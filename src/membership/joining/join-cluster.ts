@@ -26,7 +26,7 @@ export interface JoinOptions extends JoiningHost {
 
 // The timeout of a join. An election or a configuration change takes seconds, but when fifty hosts join at once, the
 // last may wait for minutes.
-const patienceMs = 180_000;
+const timeoutMs = 180_000;
 const retryMs = 1_000;
 const longestRetryMs = 5_000;
 // Adding a member waits for the database, and for any Raft configuration change in progress.
@@ -41,7 +41,7 @@ export async function joinCluster(options: JoinOptions, parent: AbortSignal): Pr
   const { memberAddress: first, credentials, request: content } = await approachCluster(options, parent);
   options.report(`found the cluster at ${first}; its certificate matches the token`);
   const addresses = [...new Set([first, ...token.addresses])];
-  using deadline = createDeadline(clock, patienceMs, 'joining', parent);
+  using deadline = createDeadline(clock, timeoutMs, 'joining', parent);
   const { signal } = deadline;
   const report = reportOnce(options.report);
   let address = first;
@@ -70,7 +70,7 @@ export async function joinCluster(options: JoinOptions, parent: AbortSignal): Pr
   }
   parent.throwIfAborted();
   throw new OperatorError(
-    `no member accepted this host within ${patienceMs / 1_000} s; the last response was: ${problem}`,
+    `no member accepted this host within ${timeoutMs / 1_000} s; the last response was: ${problem}`,
   );
 }
 

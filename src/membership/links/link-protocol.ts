@@ -2,7 +2,7 @@ import { clientAddressOf } from '../../api/cluster/client-address.ts';
 import { addDuration } from '../../api/formats/duration.ts';
 import type { ClusterLink } from '../../api/generated/cluster-link.ts';
 import type { Member } from '../../api/generated/member.ts';
-import type { Estate } from '../../api/link/failover.ts';
+import type { FailoverScope } from '../../api/link/failover.ts';
 import type { LinkType } from '../../api/link/link.ts';
 import { maxLinkAddresses } from '../client/link-token.ts';
 
@@ -21,7 +21,7 @@ export interface Activation {
 export interface Greeting {
   readonly member: string;
   readonly addresses: readonly string[];
-  readonly estate: Estate;
+  readonly estate: FailoverScope;
 }
 
 /** Returns the addresses at which other clusters reach this one, which are the members' client addresses. */

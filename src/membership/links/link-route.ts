@@ -20,7 +20,7 @@ import type { ClusterApi } from '../../runtime/cluster-api.ts';
 import { isAddressList, isLinkServerName } from '../client/link-token.ts';
 import { readPosted } from '../member-routes.ts';
 import { linkPath, listOwnAddresses, tokenEndMs, type Activation, type Greeting } from './link-protocol.ts';
-import { reportEstate, reportStarts } from './report-estate.ts';
+import { reportFailoverScope, reportStarts } from './report-failover-scope.ts';
 
 export interface LinkRouteDeps {
   readonly links: Pick<Links, 'answering'>;
@@ -66,7 +66,7 @@ async function greet(
   if (leadership.leader === undefined)
     throw apiError('ServiceUnavailable', `member ${memberName} has no leader`);
   const { items } = await clusterApi.list(members, { resourceVersion: '0' }, signal);
-  const estate = await reportEstate(clusterApi, link, signal);
+  const estate = await reportFailoverScope(clusterApi, link, signal);
   const greeting: Greeting = { member: memberName, addresses: listOwnAddresses(items), estate };
   return jsonAnswer(200, greeting);
 }

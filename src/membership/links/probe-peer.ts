@@ -1,5 +1,5 @@
 import { findNameProblem } from '../../api/cluster/member-name.ts';
-import { readEstate } from '../../api/link/failover.ts';
+import { parseFailoverScope } from '../../api/link/failover.ts';
 import type { LinkPeer } from '../../api/link/link-secrets.ts';
 import { buildLinkContext } from '../../apiserver/authn/links.ts';
 import { followAddresses, type Probed } from '../../reconcilers/clusterlink/follow-addresses.ts';
@@ -36,7 +36,7 @@ function readGreeting(address: string, reply: Reply): Probed {
   if (reply.kind !== 'answered') return describeFailure(address, reply);
   const { member: name, addresses: told } = reply.body;
   if (typeof name === 'string' && findNameProblem(name) === undefined && isAddressList(told)) {
-    return { address, state: 'Active', name, told, estate: readEstate(reply.body['estate']) };
+    return { address, state: 'Active', name, told, estate: parseFailoverScope(reply.body['estate']) };
   }
   return { address, state: 'Unreachable', message: 'its response is not from a member' };
 }

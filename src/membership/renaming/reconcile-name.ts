@@ -186,14 +186,14 @@ async function refuse(deps: NameDeps, desired: string, problem: string, signal: 
 
 async function say(
   { clusterApi, self, clock }: NameDeps,
-  saying: ConditionText,
+  conditionText: ConditionText,
   signal: AbortSignal,
 ): Promise<boolean> {
   const own = { name: self.name, fieldManager };
   const edited = await editOwnStatus(
     clusterApi,
     own,
-    (status) => void setCondition(status, { type: 'Renamed', ...saying }, clock.now()),
+    (status) => void setCondition(status, { type: 'Renamed', ...conditionText }, clock.now()),
     signal,
   );
   return edited !== undefined;

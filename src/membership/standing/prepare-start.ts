@@ -8,7 +8,7 @@ import { writeConfig, type MemberConfig } from '../files/config.ts';
 import { OperatorError } from '../../base/operator-error.ts';
 import type { OwnMember } from '../files/member-identity.ts';
 import { askStanding } from './ask-standing.ts';
-import { adviseReset, ExpelledError } from './expelled-error.ts';
+import { adviseReset, MemberRemovedError } from './member-removed-error.ts';
 import { decideStart } from './evaluate-standing.ts';
 import { askToRejoin } from './rejoin.ts';
 
@@ -31,7 +31,7 @@ export async function prepareStart(deps: PrepareDeps): Promise<MemberConfig> {
   const asked = existsSync(dataDir.database) ? others : others.slice(0, askedWithoutDatabase);
   const verdict = decideStart(await askStanding(deps, asked), config.epoch ?? 1);
   if (verdict.kind === 'stay down')
-    throw new ExpelledError(verdict.because, adviseReset(dataDir.root), verdict.isReleased);
+    throw new MemberRemovedError(verdict.because, adviseReset(dataDir.root), verdict.isReleased);
   if (verdict.kind === 'start anew') return await startFresh(deps, others, verdict.because);
   const problem = await findDatabaseProblem(deps);
   if (problem === undefined) {

@@ -10,7 +10,7 @@ import { rejoinPath, type RejoinAnswer, type StandingRequest } from './standing-
 const limits = { connectMs: 2_000, replyMs: 30_000 };
 // The timeout is long enough for hosts that start together after a power failure. After that, the service manager
 // restarts musterd.
-const patienceMs = 600_000;
+const timeoutMs = 600_000;
 const retryMs = 1_000;
 const reportEveryTries = 15;
 
@@ -23,7 +23,7 @@ export async function askToRejoin(
   others: readonly Peer[],
 ): Promise<RejoinAnswer> {
   const { config, clock, logger } = deps;
-  using deadline = createDeadline(clock, patienceMs, 'asking the others for the database');
+  using deadline = createDeadline(clock, timeoutMs, 'asking the others for the database');
   let problem = 'no member responded';
   for (let tries = 0; !deadline.signal.aborted; tries += 1) {
     const peer = others[tries % others.length];
@@ -41,7 +41,7 @@ export async function askToRejoin(
     await pause(clock, retryMs, deadline.signal);
   }
   throw new OperatorError(
-    `member ${config.name} got no database from the others in ${patienceMs / 60_000} minutes: ${problem}`,
+    `member ${config.name} got no database from the others in ${timeoutMs / 60_000} minutes: ${problem}`,
   );
 }
 

@@ -6,7 +6,7 @@ import { followChanges } from '../../runtime/follow-changes.ts';
 import { OperatorError } from '../../base/operator-error.ts';
 import type { OwnMember } from '../files/member-identity.ts';
 import { askStanding } from './ask-standing.ts';
-import { adviseReset, ExpelledError } from './expelled-error.ts';
+import { adviseReset, MemberRemovedError } from './member-removed-error.ts';
 import { decideStart } from './evaluate-standing.ts';
 
 export interface WatchDeps extends OwnMember {
@@ -40,7 +40,7 @@ export async function watchStanding(
     const asked = pickSome(others, askedALook, random);
     const verdict = decideStart(await askStanding(deps, asked), config.epoch ?? 1);
     if (verdict.kind === 'stay down')
-      return new ExpelledError(verdict.because, adviseReset(dataDir.root), verdict.isReleased);
+      return new MemberRemovedError(verdict.because, adviseReset(dataDir.root), verdict.isReleased);
     if (verdict.kind === 'start anew') {
       return new OperatorError(
         `${verdict.because}: restart it, and it will copy the database from the others`,

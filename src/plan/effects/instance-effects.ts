@@ -6,7 +6,7 @@ import { deviceId } from '../../api/instance/device-names.ts';
 import type { Effect } from '../../api/plan.ts';
 import { keyOf } from '../../api/resource.ts';
 import { isSharedDriver } from '../../api/storage/is-shared-driver.ts';
-import type { InstanceSpec } from '../../hostagent/instance/driver.ts';
+import type { RuntimeSpec } from '../../hostagent/instance/driver.ts';
 import { buildSpec, isWantedUp, withLifecycle } from '../../hostagent/instance/plan-with-restarts.ts';
 import { findChanges } from '../../hostagent/instance/spec/spec-changes.ts';
 import { decideLifecycle } from '../../hostagent/instance/start/decide-lifecycle.ts';
@@ -127,7 +127,7 @@ function findPendingRestart(before: HostView, after: HostView): Effect | undefin
 }
 
 function compareSpecs(before: HostView, after: HostView): ReturnType<typeof findChanges> | undefined {
-  const build = ({ instance, parts }: HostView): InstanceSpec | undefined =>
+  const build = ({ instance, parts }: HostView): RuntimeSpec | undefined =>
     parts && buildSpec({ stored: instance, hostName: '', rootfs: '', parts });
   const [runsWith, wanted] = [build(before), build(after)];
   return runsWith && wanted && findChanges(runsWith, wanted);

@@ -36,7 +36,7 @@ import { listCarriedVolumes, listLocalVolumes } from '../../controllers/views/ca
 import { viewFailure } from '../../controllers/views/failure-view.ts';
 import type { World } from '../../controllers/views/world.ts';
 import { uidOf } from '../../hostagent/agent-tools.ts';
-import { foreseeCopy } from '../../operations/plan-copy.ts';
+import { predictCopy } from '../../operations/plan-copy.ts';
 import { isDeleting } from '../../reconcilers/finalizers.ts';
 import { wantsHealing } from '../../reconcilers/healing/healable.ts';
 import { volumesOf } from '../../reconcilers/instance/devices.ts';
@@ -118,7 +118,7 @@ function followCopies(scenario: Scenario): void {
     if (spec.action !== 'Copy' || spec.of.kind !== instances.kind || spec.withVolumes === true) continue;
     const original = view.get(instances, { ...metadata, name: spec.of.name });
     if (original === undefined || !wantsHealing(original)) continue;
-    const attached = volumesOf(expandIn(view, foreseeCopy(operation, original)).devices);
+    const attached = volumesOf(expandIn(view, predictCopy(operation, original)).devices);
     const shared = volumesOf(expandIn(view, original).devices).find((name) => {
       const pool = view.get(storageVolumes, { ...metadata, name })?.spec.pool ?? '';
       return attached.includes(name) && !poolHas(view.get(storagePools, { name: pool }), 'multiMount');

@@ -11,7 +11,7 @@ import type { KubernetesObject } from '../../api/meta.ts';
 import { snapshotSources } from '../../api/storage/snapshot-source.ts';
 import { findSubvolumeLoss } from '../../api/storage/subvolume-loss.ts';
 import type { StoreView } from '../../apiserver/admission/store-view.ts';
-import { foreseeCopy } from '../../operations/plan-copy.ts';
+import { predictCopy } from '../../operations/plan-copy.ts';
 import { volumesOf } from '../../reconcilers/instance/devices.ts';
 import { findPool, isVolume, type Disk } from '../disk-places.ts';
 import type { Scenario } from '../scenario.ts';
@@ -39,7 +39,7 @@ export function followSubvolumes(scenario: Scenario): void {
   }
   for (const operation of scenario.listCreated(operations)) {
     const source = operation.spec.action === 'Copy' ? getDisk(view, operation) : undefined;
-    if (source !== undefined) check(operation, source, findPool(view, foreseeCopy(operation, source)));
+    if (source !== undefined) check(operation, source, findPool(view, predictCopy(operation, source)));
   }
   for (const transfer of scenario.listCreated(transfers)) {
     const { from, to, pool } = transfer.spec;

@@ -38,7 +38,7 @@ export const healthy: CephStep = {
       // Ceph stops warning about an OSD that is down once its data has been moved elsewhere.
       ...osds.filter(({ state }) => state === 'Down').map(({ id }) => `osd.${id} is down`),
       ...osds.filter(({ uid }) => !known.has(uid)).map(({ id }) => `osd.${id} has no CephDisk`),
-      ...listMembers().filter(isOnline).flatMap(listTroubles),
+      ...listMembers().filter(isOnline).flatMap(listHealthProblems),
     ];
     if (all.length > 0) return settledFalse('Warning', all.slice(0, warningsShown).join('; '));
     if (data !== 'Clean') return settledFalse('Moving', 'data is moving between disks');
@@ -70,7 +70,7 @@ export const ready: CephStep = {
   },
 };
 
-function listTroubles({ metadata: { name }, status }: Member): readonly string[] {
+function listHealthProblems({ metadata: { name }, status }: Member): readonly string[] {
   const { message, daemons = [] } = status?.ceph ?? {};
   const failed = daemons.filter(({ state }) => state === 'Failed');
   return [
@@ -80,7 +80,7 @@ function listTroubles({ metadata: { name }, status }: Member): readonly string[]
 }
 
 function explainSilence({ status }: Draft<CephCluster>, members: readonly Member[]): string {
-  const [trouble] = members.filter(isOnline).flatMap(listTroubles);
+  const [trouble] = members.filter(isOnline).flatMap(listHealthProblems);
   if (status.founded !== true) return trouble ?? 'waiting for its first monitor';
   if (status.keeper === undefined) return 'no member with a monitor is online';
   return status.report?.problem ?? `waiting for a report from ${status.keeper}`;

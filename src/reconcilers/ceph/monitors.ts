@@ -13,7 +13,7 @@ type Seat = CephClusterStatusMonitor;
 
 const maxSeats = 3;
 /** How long a monitor may be down. Ceph itself waits this long for an OSD, and a reboot takes less. */
-const patienceMs = 10 * 60_000;
+const timeoutMs = 10 * 60_000;
 
 /**
  * Chooses the members that run monitors, and the keeper, which sends Ceph's commands. Makes one change at a time, and
@@ -51,7 +51,7 @@ function changeOne(seats: Seat[], members: readonly Member[], nowMs: number): Se
     spare !== undefined &&
     !members.some(isLate) &&
     outSince !== undefined &&
-    nowMs - Date.parse(outSince) > patienceMs;
+    nowMs - Date.parse(outSince) > timeoutMs;
   for (const leaving of seats.filter((seat) => isLeaving(seat, members) || isLost(seat))) {
     const rest = seats.filter((seat) => seat !== leaving);
     if (isMajority(countIn(rest), rest.length)) return rest;

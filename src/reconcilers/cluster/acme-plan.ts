@@ -25,7 +25,7 @@ export interface AcmeWorld {
 /** The Cluster's ACME status. Without a condition, the existing one stays. */
 export interface AcmeReport {
   readonly status: AcmeStatus;
-  readonly saying?: ConditionText;
+  readonly conditionText?: ConditionText;
 }
 
 export type AcmePlan =
@@ -51,7 +51,7 @@ export function planAcme(world: AcmeWorld): AcmePlan {
       kind: 'rest',
       untilMs: Infinity,
       status: { expiresAt },
-      saying: { status: 'False', reason: 'TermsNotAgreed', message },
+      conditionText: { status: 'False', reason: 'TermsNotAgreed', message },
     };
   }
   const isFitting = held?.directoryURL === directoryURL && held.domains.join() === domains.join();
@@ -62,7 +62,7 @@ export function planAcme(world: AcmeWorld): AcmePlan {
       kind: 'rest',
       untilMs,
       status: { expiresAt, nextAttemptAt: formatTimestamp(untilMs) },
-      saying: { status: 'True', reason: 'Issued', message },
+      conditionText: { status: 'True', reason: 'Issued', message },
     };
   }
   return planAttempt(world, { expiresAt, isRenewal: isFitting });
@@ -86,7 +86,7 @@ function planAttempt(
   return {
     kind: 'order',
     status: next,
-    saying: {
+    conditionText: {
       status: 'False',
       reason: 'Ordering',
       message: `requesting a certificate from ${directoryURL} for ${domains.join(', ')}`,
@@ -121,7 +121,7 @@ export function reportFailure(
   const isLimited = retryAfterMs !== undefined;
   return {
     status: { ...status, nextAttemptAt, ...(isLimited ? { limitedBy: directoryURL } : {}) },
-    saying: {
+    conditionText: {
       status: 'False',
       reason: isLimited ? 'RateLimited' : 'OrderFailed',
       message: `${problem}; next attempt at ${nextAttemptAt}${left}`,

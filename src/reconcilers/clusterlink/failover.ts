@@ -3,8 +3,13 @@ import type { ClusterLink } from '../../api/generated/cluster-link.ts';
 import type { FenceDevice } from '../../api/generated/fence-device.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
-import { failoverCondition, fencingReason, isStandbyOf, noEstate } from '../../api/link/failover.ts';
-import { isMereReplica, readReplicaState, replicatedAtAnnotation } from '../../api/link/replica.ts';
+import {
+  failoverCondition,
+  fencingReason,
+  isStandbyOf,
+  emptyFailoverScope,
+} from '../../api/link/failover.ts';
+import { isUnmodifiedReplica, readReplicaState, replicatedAtAnnotation } from '../../api/link/replica.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
 import { findUnusable, groupFenceDevices } from '../healing/fence-groups.ts';
 import { shouldRun } from '../../api/instance/should-run.ts';
@@ -26,7 +31,7 @@ export interface Takeover {
 }
 
 export interface FailoverVerdict {
-  readonly saying: ConditionText;
+  readonly conditionText: ConditionText;
   /** Set when a takeover is due. */
   readonly takeover?: Takeover;
 }
@@ -47,7 +52,7 @@ export function evaluateFailover(link: ClusterLink, facts: FailoverFacts): Failo
   const { metadata, spec, status } = link;
   if (spec.failover === undefined) return undefined;
   const { afterSeconds, maxAgeSeconds = 86_400 } = spec.failover;
-  const { namespaces: left, members } = status?.estate ?? noEstate;
+  const { namespaces: left, members } = status?.estate ?? emptyFailoverScope;
   const namespaces = left
     .flatMap((name) => facts.getNamespace(name) ?? [])
     .filter((one) => isStandbyOf(metadata.name, one));
@@ -101,7 +106,7 @@ function findStale(
     const all = instancesIn(name).filter(({ spec }) => spec.hold === undefined);
     if (all.length === 0) return `namespace ${name} has no complete replica`;
     const isFresh = (one: KubernetesObject): boolean =>
-      isMereReplica(one, since) &&
+      isUnmodifiedReplica(one, since) &&
       nowMs - Date.parse(one.metadata.annotations?.[replicatedAtAnnotation] ?? '') <= maxAgeSeconds * 1_000;
     // A volume that several instances use has its own Transfer, which can fail independently.
     const old = all
@@ -109,7 +114,7 @@ function findStale(
       .flatMap((one) => [one, ...volumesOf(one).filter(({ spec }) => spec.hold === undefined)])
       .find((one) => !isFresh(one));
     if (old === undefined) continue;
-    const when = isMereReplica(old, since)
+    const when = isUnmodifiedReplica(old, since)
       ? `within maxAgeSeconds, ${maxAgeSeconds}`
       : 'since its namespace became a standby; run the replicator of the leader';
     return `${old.kind} ${name}/${old.metadata.name} has not been replicated ${when}`;
@@ -118,9 +123,9 @@ function findStale(
 }
 
 function armed(reason: string, message: string): FailoverVerdict {
-  return { saying: { status: 'True', reason, message } };
+  return { conditionText: { status: 'True', reason, message } };
 }
 
 function unarmed(reason: string, message: string): FailoverVerdict {
-  return { saying: { status: 'False', reason, message } };
+  return { conditionText: { status: 'False', reason, message } };
 }

@@ -1,10 +1,10 @@
-import type { Estate } from '../../api/link/failover.ts';
+import type { FailoverScope } from '../../api/link/failover.ts';
 import type { RemoteMember } from './link-status.ts';
 
 export interface Probed extends RemoteMember {
   /** The member addresses that the remote member reported. */
   readonly told?: readonly string[];
-  readonly estate?: Estate;
+  readonly estate?: FailoverScope;
 }
 
 /**

@@ -1,6 +1,6 @@
 import { setCondition, type ConditionText } from '../../api/conditions.ts';
 import type { ClusterLink } from '../../api/generated/cluster-link.ts';
-import { maxLinkedMembers, type Estate } from '../../api/link/failover.ts';
+import { maxLinkedMembers, type FailoverScope } from '../../api/link/failover.ts';
 import { linkTypeOf } from '../../api/link/link.ts';
 
 type Status = NonNullable<ClusterLink['status']>;
@@ -20,7 +20,7 @@ export interface Asked {
   readonly fingerprint: string;
   readonly members: readonly RemoteMember[];
   /** The failover scope that each responding member reported. */
-  readonly estates?: readonly Estate[];
+  readonly estates?: readonly FailoverScope[];
 }
 
 /** The result of checking a link once. An inbound link probes nothing, and is `accepted`. */
@@ -50,7 +50,7 @@ const expectedReasons = new Set(['Active', 'Accepted', 'TokenIssued', 'Unconfirm
 const maxNamed = 5;
 
 export function describeLink(link: ClusterLink, finding: Finding, nowMs: number): LinkReport {
-  const { saying, recheckMs, ...facts } = evaluate(finding);
+  const { conditionText, recheckMs, ...facts } = evaluate(finding);
   const status: Status = {
     ...facts,
     type: linkTypeOf(link),
@@ -61,10 +61,10 @@ export function describeLink(link: ClusterLink, finding: Finding, nowMs: number)
   };
   const change = setCondition(
     status,
-    { type: 'Ready', ...saying, observedGeneration: link.metadata.generation },
+    { type: 'Ready', ...conditionText, observedGeneration: link.metadata.generation },
     nowMs,
   );
-  const { reason, message } = saying;
+  const { reason, message } = conditionText;
   if (change === undefined || change.before?.reason === reason) return { status, recheckMs };
   return {
     status,
@@ -90,16 +90,22 @@ function followEstate({ status }: ClusterLink, finding: Finding): Pick<Status, '
     : { estate: { namespaces, members } };
 }
 
-function evaluate(finding: Finding): Status & { readonly saying: ConditionText; readonly recheckMs: number } {
+function evaluate(
+  finding: Finding,
+): Status & { readonly conditionText: ConditionText; readonly recheckMs: number } {
   if (finding.kind === 'accepted') {
     return {
-      saying: { status: 'True', reason: 'Accepted', message: 'the other cluster may log in here' },
+      conditionText: { status: 'True', reason: 'Accepted', message: 'the other cluster may log in here' },
       recheckMs: seldomMs,
     };
   }
   if (finding.kind === 'pending') {
     const { reason, message, tokenSecret } = finding;
-    return { tokenSecret, saying: { status: 'False', reason, message }, recheckMs: pendingRecheckMs[reason] };
+    return {
+      tokenSecret,
+      conditionText: { status: 'False', reason, message },
+      recheckMs: pendingRecheckMs[reason],
+    };
   }
   const { members } = finding;
   const failing = members.filter(({ state }) => state !== 'Active');
@@ -107,7 +113,7 @@ function evaluate(finding: Finding): Status & { readonly saying: ConditionText; 
     members: [...members],
     addresses: members.map(({ address }) => address),
     activeMembers: `${members.length - failing.length}/${members.length}`,
-    saying: evaluateMembers(members.length, failing),
+    conditionText: evaluateMembers(members.length, failing),
     recheckMs: failing.length === 0 ? usualMs : soonMs,
   };
 }

@@ -52,12 +52,12 @@ export function evaluateTakeover(
 }
 
 // After this time, an instance that cannot start no longer blocks the healing of others.
-const startPatienceMs = 60_000;
+const startTimeoutMs = 60_000;
 
 /** Whether the instance counts against the limit of instances that are healed at once. */
 export function isBeingHealed({ status }: Instance, nowMs: number): boolean {
   if (status?.healed === undefined) return false;
   const isUnderWay =
     status.state === 'Pending' || status.state === 'Preparing' || status.state === 'Starting';
-  return isUnderWay && Math.abs(nowMs - Date.parse(status.healed.at)) < startPatienceMs;
+  return isUnderWay && Math.abs(nowMs - Date.parse(status.healed.at)) < startTimeoutMs;
 }

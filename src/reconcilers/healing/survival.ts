@@ -9,11 +9,11 @@ import { shouldRun } from '../../api/instance/should-run.ts';
 import { keyOf } from '../../api/resource.ts';
 import {
   evaluateLoss,
-  foreseeFailure,
+  predictFailure,
   type Failure,
   type FailureDeps,
   type Fate,
-} from './foresee-failure.ts';
+} from './predict-failure.ts';
 
 /** The failure of one member, or of all members of one failure domain. */
 export interface Loss {
@@ -78,7 +78,7 @@ export async function evaluateSurvival(
   for (const loss of listLosses(deps.listMembers())) {
     const open = workloads.filter((one) => !verdicts.has(one) && covers(one, loss));
     if (!mayAffect(loss, open, deps)) continue;
-    const failure = foreseeFailure(loss.members, deps);
+    const failure = predictFailure(loss.members, deps);
     const what = `${loss.scope === 'Member' ? 'member' : 'failure domain'} ${loss.name}`;
     for (const workload of open) {
       const why = findUnmet(workload, failure);

@@ -4,7 +4,7 @@ import type { Snapshot } from '../../api/generated/snapshot.ts';
 import { describeClaim, findClaim } from '../../api/instance/claim.ts';
 import { snapshotFinalizer } from '../../api/names.ts';
 import { readStay } from '../../api/placement/evacuation.ts';
-import { isHeirOf } from '../../api/placement/is-heir-of.ts';
+import { isRenamedFrom } from '../../api/placement/is-renamed-from.ts';
 import type { Draft } from '../draft.ts';
 import { isDeleting } from '../finalizers.ts';
 import { blocked, settled, type Step } from '../step.ts';
@@ -68,7 +68,7 @@ export function planRename(former: Instance, heir: Instance | undefined): Rename
   if (renamedTo === undefined) {
     // Start the rename only once the new instance is `Resolved`. Until then, the former instance keeps running.
     const isDue =
-      isHeirOf(heir, former) &&
+      isRenamedFrom(heir, former) &&
       isTrue(heir.status, 'Resolved') &&
       imageDigest !== undefined &&
       move === undefined &&
@@ -82,7 +82,7 @@ export function planRename(former: Instance, heir: Instance | undefined): Rename
     heir.status.imageDigest !== undefined
   )
     return 'finish';
-  return isHeirOf(heir, former) ? undefined : 'revoke';
+  return isRenamedFrom(heir, former) ? undefined : 'revoke';
 }
 
 /**

@@ -7,7 +7,7 @@ import { isReady } from '../../api/instance/is-ready.ts';
 import { keyOf } from '../../api/resource.ts';
 import { compareText } from '../../base/compare-text.ts';
 import { volumesOf } from '../instance/devices.ts';
-import { findBurden } from '../move/find-burden.ts';
+import { findDiskMoveBlocker } from '../move/find-disk-move-blocker.ts';
 import { unavailability } from '../member/availability.ts';
 import { findMovingPeer } from './find-moving-peer.ts';
 import { findTie } from './find-tie.ts';
@@ -165,7 +165,7 @@ function canMove(
   if (mode === 'migrate' || !movesLive(instance)) return true;
   const shared = listShared(instance);
   const carried = volumesOf(devices).filter((name) => shared.every(({ metadata }) => metadata.name !== name));
-  return findBurden(instance, { carried, shared }) === undefined;
+  return findDiskMoveBlocker(instance, { carried, shared }) === undefined;
 }
 
 /** Placement chooses among the members for which the move is worth it, so all its constraints hold. */

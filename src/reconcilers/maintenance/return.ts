@@ -19,8 +19,8 @@ export function planReturn(
 ): Entry {
   const { name } = home.metadata;
   const stay = (message: string): Entry => ({ instance, action: 'Stay', stage: 'done', message });
-  const hindrance = findGivenUp(instance) ?? findHindrance(instance, home, deps);
-  if (hindrance !== undefined) return stay(hindrance);
+  const blocker = findGivenUp(instance) ?? findReturnBlocker(instance, home, deps);
+  if (blocker !== undefined) return stay(blocker);
   if (isFull) return { ...waitForTurn(instance), to: name };
   // As in an evacuation, peers of its placement group that are still elsewhere do not block the move, because they follow.
   const where = instance.spec.placement?.member === name ? { member: name } : { among: [name] };
@@ -33,7 +33,11 @@ export function planReturn(
   });
 }
 
-function findHindrance(instance: Instance, home: Member, { getMember }: MaintenanceDeps): string | undefined {
+function findReturnBlocker(
+  instance: Instance,
+  home: Member,
+  { getMember }: MaintenanceDeps,
+): string | undefined {
   const { status } = instance;
   const claim = findClaim(instance);
   if (claim !== undefined && isFinalClaim(claim)) return describeClaim(claim);

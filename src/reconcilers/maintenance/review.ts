@@ -10,7 +10,7 @@ import { keyOf, keyBeside } from '../../api/resource.ts';
 import { withoutTenantText } from '../../api/tenant-text.ts';
 import type { Draft } from '../draft.ts';
 import { isDeleting } from '../finalizers.ts';
-import { foreseeFailure, type FailureDeps } from '../healing/foresee-failure.ts';
+import { predictFailure, type FailureDeps } from '../healing/predict-failure.ts';
 import { evaluateVotes, listObstacles, type RemovalFacts } from '../member/removal.ts';
 import { blocked, settled, type Step } from '../step.ts';
 import { isStopMode } from './find-tie.ts';
@@ -128,7 +128,7 @@ function listLeftDown(member: Member, entries: readonly Entry[], deps: ReviewDep
 }
 
 function reviewFailure(loss: Loss, deps: ReviewDeps): Plan {
-  const { fates, quorumProblem } = foreseeFailure(loss.members, deps);
+  const { fates, quorumProblem } = predictFailure(loss.members, deps);
   const instances = [...fates.values()];
   const isLeftEmpty = (forward: NetworkForward): boolean =>
     (forward.status?.targets ?? []).length > 0 &&

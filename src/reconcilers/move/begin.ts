@@ -6,7 +6,7 @@ import { toCarried, type Move } from '../../api/placement/move.ts';
 import { formatTimestamp } from '../../api/formats/timestamp.ts';
 import type { Draft } from '../draft.ts';
 import { end } from './end.ts';
-import { findBurden } from './find-burden.ts';
+import { findDiskMoveBlocker } from './find-disk-move-blocker.ts';
 import type { MoveDeps } from './move-deps.ts';
 import { isAwaited } from './obstacles.ts';
 
@@ -17,13 +17,17 @@ export function begin(draft: Draft<Instance>, asked: Move, deps: MoveDeps): void
   const shared = deps.listShared(draft);
   const sharedVolumes = namesOf(shared);
   const pool = deps.findNewPool(draft);
-  const burden = findBurden(draft, { carried: volumes.map(({ name }) => name), shared, newPool: pool });
+  const diskBlocker = findDiskMoveBlocker(draft, {
+    carried: volumes.map(({ name }) => name),
+    shared,
+    newPool: pool,
+  });
   const isLive =
-    !needsRestart(asked, burden) &&
+    !needsRestart(asked, diskBlocker) &&
     (status.state === 'Running' || status.state === 'Frozen') &&
     movesLive(draft);
-  if (isLive && burden !== undefined) {
-    const message = `${burden} cannot be moved live; unset migration.stateful to move it with a restart`;
+  if (isLive && diskBlocker !== undefined) {
+    const message = `${diskBlocker} cannot be moved live; unset migration.stateful to move it with a restart`;
     end(draft, asked, { result: 'Failed', message }, deps);
     return;
   }
@@ -73,6 +77,6 @@ function namesOf(volumes: readonly StorageVolume[]): string[] {
  * Whether a move must restart the instance. An evacuation or a restore falls back to a cold move, because the
  * alternative is to stop the instance, which is a longer outage.
  */
-function needsRestart({ cold, reason }: Move, burden: string | undefined): boolean {
-  return cold === true || (burden !== undefined && (reason === 'Evacuation' || reason === 'Restore'));
+function needsRestart({ cold, reason }: Move, diskBlocker: string | undefined): boolean {
+  return cold === true || (diskBlocker !== undefined && (reason === 'Evacuation' || reason === 'Restore'));
 }

@@ -3,7 +3,7 @@ import { isParked } from '../../api/placement/evacuation.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import type { Member } from '../../api/generated/member.ts';
 import { isUnheard } from '../../api/healing/is-unheard.ts';
-import { isOtherName } from '../../api/placement/is-heir-of.ts';
+import { isOtherName } from '../../api/placement/is-renamed-from.ts';
 import type { Draft } from '../draft.ts';
 import { isDeleting } from '../finalizers.ts';
 import { unavailability } from '../member/availability.ts';

@@ -6,7 +6,7 @@ import type { Draft } from '../draft.ts';
 import { blocked, type Outcome, type Step } from '../step.ts';
 import { chooseIpv4Subnet, chooseIpv6Subnet } from './choose-subnet.ts';
 import { fanSubnet } from './fan.ts';
-import { buildClaim, claimsOf, findRival, type SubnetClaim } from './subnet-claims.ts';
+import { buildClaim, claimsOf, findConflict, type SubnetClaim } from './subnet-claims.ts';
 import { formatIpv4, isInRanges, parseRange, usableRange } from '../../base/net/ipv4-ranges.ts';
 
 export interface AllocationDeps {
@@ -33,7 +33,7 @@ export function allocateSubnets(draft: Draft<Network>, deps: AllocationDeps): Ou
   const ipv6 = chooseIpv6(draft);
   if (ipv4 === undefined) return exhausted;
   const refusal =
-    refuseMisfit(draft, ipv4) ??
+    refuseIncompatible(draft, ipv4) ??
     (status.ipv4Address === ipv4 ? undefined : refuse(draft, 'ipv4', ipv4, others, deps)) ??
     (status.ipv6Address === ipv6 ? undefined : refuse(draft, 'ipv6', ipv6, others, deps));
   if (refusal !== undefined) return refusal;
@@ -82,8 +82,8 @@ const exhausted: Outcome = {
   isStalled: true,
 };
 
-function refuseMisfit(network: Network, subnet: string): Outcome | undefined {
-  const message = isNone(subnet) ? undefined : findMisfit(network, subnet);
+function refuseIncompatible(network: Network, subnet: string): Outcome | undefined {
+  const message = isNone(subnet) ? undefined : findIncompatibility(network, subnet);
   return message === undefined ? undefined : blocked('NotInSubnet', message, true);
 }
 
@@ -117,7 +117,11 @@ function findRivalOf(
   others: readonly SubnetClaim[],
   deps: AllocationDeps,
 ): SubnetClaim | undefined {
-  return findRival(claim, others, ({ isHeld, subnet }) => isHeld || findMemberIn(subnet, deps) === undefined);
+  return findConflict(
+    claim,
+    others,
+    ({ isHeld, subnet }) => isHeld || findMemberIn(subnet, deps) === undefined,
+  );
 }
 
 /** Seeded by name, so that a recreated network keeps its subnet and its guests keep their addresses. */
@@ -130,7 +134,7 @@ function isNone(address: string): boolean {
 }
 
 /** Returns what in the spec does not fit this IPv4 subnet. The schema cannot check that: the subnet may be chosen later. */
-function findMisfit({ spec }: Network, subnet: string): string | undefined {
+function findIncompatibility({ spec }: Network, subnet: string): string | undefined {
   const usable = usableRange(subnet);
   if (!isInRanges([usable], hostOfCidr(subnet))) {
     const example = subnet.replace(/^[^/]+/, formatIpv4(usable.first));

@@ -35,7 +35,7 @@ export function buildClaim({ metadata }: Network, subnet: string, isHeld: boolea
  * Returns another network's claim that takes precedence over this one. All claims are ranked alike, so exactly one network
  * gets the subnet, in whichever order they are reconciled. A claim that is itself refused blocks no other.
  */
-export function findRival(
+export function findConflict(
   claim: SubnetClaim,
   claims: readonly SubnetClaim[],
   isGrantable: (claim: SubnetClaim) => boolean,
@@ -46,6 +46,6 @@ export function findRival(
       other.rank < claim.rank &&
       overlaps(other.subnet, claim.subnet) &&
       isGrantable(other) &&
-      findRival(other, claims, isGrantable) === undefined,
+      findConflict(other, claims, isGrantable) === undefined,
   );
 }

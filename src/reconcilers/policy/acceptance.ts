@@ -34,7 +34,7 @@ export interface AcceptanceDeps {
 export const acceptance: Step<Draft<NetworkForward>, AcceptanceDeps> = {
   condition: acceptedCondition,
   run(draft, deps) {
-    const refusal = findRefusal(draft, deps) ?? findRival(draft, deps);
+    const refusal = findRefusal(draft, deps) ?? findConflict(draft, deps);
     if (refusal !== undefined) draft.status.targets = undefined;
     const isClusters = findApiPort(draft, deps) !== undefined;
     return refusal ?? (isClusters ? { kind: 'settled', reason: clusterAddressReason } : settled);
@@ -120,7 +120,7 @@ function listClusterPorts(api: number, deps: AcceptanceDeps): readonly Forwarded
   ];
 }
 
-function findRival(forward: NetworkForward, deps: AcceptanceDeps): Outcome | undefined {
+function findConflict(forward: NetworkForward, deps: AcceptanceDeps): Outcome | undefined {
   const rival = deps
     .listWithSameAddress(forward)
     .find((other) => comesFirst(other, forward) && !canShare(other, forward) && !findRefusal(other, deps));

@@ -5,7 +5,7 @@ import { settled, type Step } from '../step.ts';
 import type { ExpiryDeps } from './expiry.ts';
 import type { PlacementDeps } from './placement.ts';
 
-const patienceMs = 3_600_000;
+const timeoutMs = 3_600_000;
 
 /** An import creates the snapshots before their instance or volume. Deletes those of an import that died in between. */
 export const abandoned: Step<Draft<Snapshot>, ExpiryDeps & PlacementDeps> = {
@@ -13,7 +13,7 @@ export const abandoned: Step<Draft<Snapshot>, ExpiryDeps & PlacementDeps> = {
     const { metadata, spec } = draft;
     const isImported = /^import-[0-9a-f]{8}$/.test(spec.image ?? '');
     if (!isImported || findSource(draft) !== undefined || getSource(spec.of) !== undefined) return settled;
-    const recheckMs = Date.parse(metadata.creationTimestamp ?? '') + patienceMs - nowMs();
+    const recheckMs = Date.parse(metadata.creationTimestamp ?? '') + timeoutMs - nowMs();
     if (recheckMs > 0)
       return {
         kind: 'waiting',

@@ -37,6 +37,6 @@ export function handVolumeTo(
   status.member = member;
   status.epoch = (status.epoch ?? 0) + 1;
   // `Ready` is reset here, so that a later true value comes from the target. That value makes the source delete its copy.
-  const saying = { status: 'False', reason: 'Moving', message: `moving to member ${member}` } as const;
-  reportCondition(metadata, status, readyCondition, saying, nowMs);
+  const conditionText = { status: 'False', reason: 'Moving', message: `moving to member ${member}` } as const;
+  reportCondition(metadata, status, readyCondition, conditionText, nowMs);
 }

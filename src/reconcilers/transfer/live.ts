@@ -16,12 +16,15 @@ export function evaluateLive(original: Instance, getProfile: GetProfile): string
     return `${what} is a container, and only virtual machines move live; ${restart}`;
   if (original.status?.state !== 'Running')
     return `${what} is not running, so it cannot move live; move it without --live`;
-  const burden = findBurden(original, volumesOf(expandPresent(original, getProfile).devices));
-  return burden && `${what} cannot move live: ${burden} cannot be transferred with its memory; ${restart}`;
+  const diskBlocker = findDiskMoveBlocker(original, volumesOf(expandPresent(original, getProfile).devices));
+  return (
+    diskBlocker &&
+    `${what} cannot move live: ${diskBlocker} cannot be transferred with its memory; ${restart}`
+  );
 }
 
 /** Returns why the disks prevent a live move. Another cluster can reach neither the instance's shared pool nor its volumes. */
-function findBurden({ status = {} }: Instance, volumes: readonly string[]): string | undefined {
+function findDiskMoveBlocker({ status = {} }: Instance, volumes: readonly string[]): string | undefined {
   if (status.sharedPool !== undefined) return `its disk in the shared pool ${status.sharedPool}`;
   return volumes.length > 0 ? `its volumes (${volumes.join(', ')})` : undefined;
 }

@@ -13,7 +13,7 @@ import { evaluateRunning } from '../../api/instance/instance-progress.ts';
 import { buildRunPatch } from '../../api/instance/run-patch.ts';
 import { shouldRun } from '../../api/instance/should-run.ts';
 import { heldReason } from '../../api/link/replica.ts';
-import { isHeirOf } from '../../api/placement/is-heir-of.ts';
+import { isRenamedFrom } from '../../api/placement/is-renamed-from.ts';
 import { systemClock } from '../../base/clock.ts';
 import { retryOnConflict } from '../../runtime/retry-on-conflict.ts';
 import { poll, waitUntil } from '../client.ts';
@@ -30,7 +30,7 @@ import {
 /** The maximum duration of one attempt at a restore, and so of its claims. */
 export const longestRunMs = 7 * 24 * 3_600_000;
 /** How long a restore waits for another disruption to end, and for a shutdown. */
-const patienceMs = 15 * 60_000;
+const timeoutMs = 15 * 60_000;
 const usualShutdownMs = 30_000;
 const releaseMs = 20_000;
 
@@ -48,7 +48,7 @@ export async function claimInstance(job: Job, instance: Instance): Promise<void>
     const current = await reread(own, instances, instance);
     const first = findOther(current);
     if (first !== undefined) await job.report(`instance ${name}: ${describeClaim(first)}`);
-    const endMs = systemClock.monotonicMs() + patienceMs;
+    const endMs = systemClock.monotonicMs() + timeoutMs;
     const isFree = (seen: Instance): boolean => {
       const other = findOther(seen);
       if (other !== undefined && (isFinalClaim(other) || systemClock.monotonicMs() > endMs))
@@ -72,7 +72,7 @@ export async function claimInstance(job: Job, instance: Instance): Promise<void>
   });
   // A pending rename would combine the restored disk with the spec from before the restore. The claim makes later
   // renames fail.
-  const heir = (await listPresent(job, instances)).find((one) => isHeirOf(one, instance));
+  const heir = (await listPresent(job, instances)).find((one) => isRenamedFrom(one, instance));
   if (heir !== undefined) throw new Error(`instance ${name} is being renamed to ${heir.metadata.name}`);
 }
 
@@ -100,7 +100,7 @@ export async function keepStopped(job: Job, instance: Instance): Promise<Instanc
   const seen = await waitUntil(own, instances, instance, isOver);
   return hasStopped(seen)
     ? seen
-    : job.whileIdle(() => waitUntil(own, instances, instance, hasStopped, patienceMs));
+    : job.whileIdle(() => waitUntil(own, instances, instance, hasStopped, timeoutMs));
 }
 
 /** Throws unless the instance cannot have run since `keepStopped` returned it as `stopped`. */

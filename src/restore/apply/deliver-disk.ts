@@ -16,11 +16,11 @@ import type { Subject } from '../plan/restore-plan.ts';
 /** Is called with each state of the disk. Throws once the disk has been in one state for too long, or has failed too often. */
 export type Track = (next: Omit<Progress, 'since'>) => Promise<void>;
 
-export const uploadPatienceMs = 5 * 60_000;
+export const uploadTimeoutMs = 5 * 60_000;
 /** The timeout of a wait for a member. It allows a member that has just joined to create its pools and networks. */
 export const placementMs = 2 * 60_000;
 const longestMs: Partial<Record<Progress['state'], number>> = {
-  AwaitingUpload: uploadPatienceMs,
+  AwaitingUpload: uploadTimeoutMs,
   Uploading: Infinity,
   Unpacking: Infinity,
 };

@@ -13,7 +13,7 @@ import type { ObjectName } from '../../api/resource.ts';
 import { systemClock } from '../../base/clock.ts';
 import { describeError } from '../../base/describe-error.ts';
 import { oneAtATime } from '../../base/turns.ts';
-import { outlastElection } from '../../runtime/outlast-election.ts';
+import { retryDuringElection } from '../../runtime/retry-during-election.ts';
 import { retryOnConflict } from '../../runtime/retry-on-conflict.ts';
 import { listAll, read, waitFor } from '../client.ts';
 import { findResource } from '../kinds.ts';
@@ -194,5 +194,5 @@ function nameUpload({ restore }: Job, index: number): Required<ObjectName> {
 
 export function removeUpload(job: Job, index: number): Promise<void> {
   const { clusterApi, lasting } = job.own;
-  return outlastElection(() => clusterApi.delete(images, nameUpload(job, index), {}, lasting));
+  return retryDuringElection(() => clusterApi.delete(images, nameUpload(job, index), {}, lasting));
 }

@@ -11,7 +11,7 @@ import { nameDiskOf } from '../../api/storage/disk-names.ts';
 import { nameSnapshotOf } from '../../api/storage/snapshot-names.ts';
 import { findSource } from '../../api/storage/snapshot-source.ts';
 import type { StorageQuota } from '../../api/storage/trash-drops.ts';
-import { outlastElection } from '../../runtime/outlast-election.ts';
+import { retryDuringElection } from '../../runtime/retry-during-election.ts';
 import { retryOnConflict } from '../../runtime/retry-on-conflict.ts';
 import { isReady, listAll, poll, tryCreate, waitUntil, read } from '../client.ts';
 import { findResource, selectKind } from '../kinds.ts';
@@ -149,7 +149,7 @@ export async function recreateSnapshot({ own }: Job, subject: Subject, kept: Kep
       },
     },
   };
-  await outlastElection(() => own.clusterApi.create(snapshots, snapshot, own.signal)).catch(
+  await retryDuringElection(() => own.clusterApi.create(snapshots, snapshot, own.signal)).catch(
     ignoreReasons('AlreadyExists'),
   );
 }

@@ -67,7 +67,7 @@ export function isUp(all: readonly Member[], name: string): boolean {
  * Finds other unfinished refills of the same objects. They would overwrite each other's `status.recovery`, so the newer one
  * takes over once it is accepted.
  */
-export function findRivals(
+export function findConflicts(
   restore: BackupRestore,
   all: readonly BackupRestore[],
 ): Record<'newer' | 'older', BackupRestore | undefined> {

@@ -42,7 +42,7 @@ export interface Pairing {
 /** For an object that the restore creates. */
 export function canHandOver({ planned, item }: Pairing, facts: ClusterFacts): boolean {
   const { member } = item.spec;
-  if (findMisfit(planned.object, { planned, item }, facts) !== undefined) return false;
+  if (findIncompatibility(planned.object, { planned, item }, facts) !== undefined) return false;
   return member === undefined || (mayUse(member, facts) && (planned.member ?? member) === member);
 }
 
@@ -65,8 +65,8 @@ export function findSwapObstacle(
       ? ['Rebuilt', 'Restored'].includes(reason)
       : !poolHas(findObject(facts.pools, storagePools, pool), 'separateSnapshots');
     const problem =
-      findMisfit(object, pairing, facts) ??
-      findMisfit(existing, pairing, facts) ??
+      findIncompatibility(object, pairing, facts) ??
+      findIncompatibility(existing, pairing, facts) ??
       (hasSnapshots && losesSnapshots ? `${object.metadata.name} would lose its snapshots` : undefined);
     if (problem !== undefined) return problem;
   }
@@ -117,7 +117,7 @@ function findRelocationObstacle(
   );
 }
 
-function findMisfit(
+function findIncompatibility(
   object: Subject,
   { planned, item: { spec } }: Pairing,
   { namespace, present }: ClusterFacts,

@@ -2,8 +2,8 @@ import { secrets } from '../../api/builtin.ts';
 import type { BackupRestoreOf } from '../../api/generated/backup-restore.ts';
 import { backupSchedules } from '../../api/generated/resources.ts';
 import { openPlace, openPlacedBackup, type PlaceDeps } from '../../backup/open-place.ts';
-import { outlastElection } from '../../runtime/outlast-election.ts';
-import { awaitUpload, noUploadMessage, trackProgress, uploadPatienceMs } from '../apply/deliver-disk.ts';
+import { retryDuringElection } from '../../runtime/retry-during-election.ts';
+import { awaitUpload, noUploadMessage, trackProgress, uploadTimeoutMs } from '../apply/deliver-disk.ts';
 import { uploadDisk } from '../apply/stage-disk.ts';
 import { poll, read } from '../client.ts';
 import { planRestore } from '../plan/plan-restore.ts';
@@ -19,7 +19,7 @@ export async function openBackupSource(
   name: string,
 ): Promise<PlanningSource> {
   const { clusterApi, signal } = job.own;
-  const schedule = await outlastElection(() => clusterApi.get(backupSchedules, { name }, signal));
+  const schedule = await retryDuringElection(() => clusterApi.get(backupSchedules, { name }, signal));
   if (schedule === undefined) throw new Error(`there is no BackupSchedule ${name}`);
   const backup = await openPlacedBackup(
     await openPlace(deps, schedule, signal),
@@ -44,7 +44,7 @@ export async function openUploadSource(job: Job): Promise<PlanningSource> {
   const readPacked = async () => (await read({ ...own, namespace }, secrets, name))?.data?.['contents'];
   await report('waiting for a client to upload the objects');
   const isUploaded = async (): Promise<boolean> => (await readPacked()) !== undefined;
-  if (!(await job.whileIdle(() => poll(own, uploadPatienceMs, isUploaded)))) throw new Error(noUploadMessage);
+  if (!(await job.whileIdle(() => poll(own, uploadTimeoutMs, isUploaded)))) throw new Error(noUploadMessage);
   const contents = unpackContents((await readPacked()) ?? '');
   return {
     plan: (cluster) => planRestore({ ...cluster, contents }),

@@ -2,7 +2,7 @@
 import path from 'node:path';
 
 import type { Instance } from '../../../src/api/generated/instance.ts';
-import type { InstanceSpec } from '../../../src/hostagent/instance/driver.ts';
+import type { RuntimeSpec } from '../../../src/hostagent/instance/driver.ts';
 import { volumeIdOf } from '../../../src/hostagent/volume/volume-id.ts';
 import { grantedPath } from '../scene.ts';
 import type { Guest, Mount } from '../world.ts';
@@ -10,7 +10,7 @@ import type { Machine } from './machine.ts';
 
 interface Running {
   readonly machine: Machine;
-  readonly spec: InstanceSpec;
+  readonly spec: RuntimeSpec;
 }
 
 function listRunning(machines: readonly Machine[]): readonly Running[] {

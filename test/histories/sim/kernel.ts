@@ -4,7 +4,7 @@ import path from 'node:path';
 import { systemClock, type Clock } from '../../../src/base/clock.ts';
 import { HostError } from '../../../src/hostagent/exec/host-error.ts';
 import type { Host, HostDeps } from '../../../src/hostagent/host.ts';
-import type { InstanceDriver, InstanceSpec } from '../../../src/hostagent/instance/driver.ts';
+import type { InstanceDriver, RuntimeSpec } from '../../../src/hostagent/instance/driver.ts';
 import { createSimInstanceDriver, leaseOf } from '../../../src/hostagent/instance/sim/sim-instance-driver.ts';
 import { createSimGuard } from '../../../src/hostagent/lease/sim-guard.ts';
 import type { NetworkDriver } from '../../../src/hostagent/network/driver.ts';
@@ -65,16 +65,16 @@ export class Kernel {
     this.#boot = this.boot();
   }
 
-  listRunning(): readonly InstanceSpec[] {
+  listRunning(): readonly RuntimeSpec[] {
     return [...this.state.instances.values()].flatMap(({ running }) => running ?? []);
   }
 
-  isFrozen({ name }: InstanceSpec): boolean {
+  isFrozen({ name }: RuntimeSpec): boolean {
     return this.#freezes.values().some((one) => one.name === name && one.daemon === this.#machine.daemon);
   }
 
   /** Returns the directory that a running instance has at each mount point. */
-  listMounts({ rootfs, devices }: InstanceSpec): ReadonlyMap<string, string> {
+  listMounts({ rootfs, devices }: RuntimeSpec): ReadonlyMap<string, string> {
     const mounts = devices.filter((device) => device.type === 'directory');
     return new Map([
       ['/', rootfs],
@@ -118,7 +118,7 @@ export class Kernel {
         if (step.action === 'start' || step.action === 'plug') this.#site.onGuestChange();
         await systemClock.sleep(this.#drawMs(20));
       },
-      whileStill: async (name, maxMs, work) => {
+      whileQuiesced: async (name, maxMs, work) => {
         this.#writeInOrder();
         const freeze = { name, daemon };
         this.#freezes.add(freeze);

@@ -110,7 +110,7 @@ export class Replica {
           term: this.target?.term,
           leading: undefined,
         }),
-      leaderPatienceMs: 3_000,
+      leaderTimeoutMs: 3_000,
     });
     const peers = new StoredPeerDirectory([]);
     peers.follow(store);

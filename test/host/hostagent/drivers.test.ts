@@ -20,7 +20,7 @@ import { silentLogger } from '../../../src/base/logger.ts';
 import { createCommandBroker, type CommandBroker } from '../../../src/hostagent/exec/command-broker.ts';
 import { isHostError } from '../../../src/hostagent/exec/host-error.ts';
 import { createHost, type Host } from '../../../src/hostagent/host.ts';
-import type { InstanceObservation, InstanceSpec } from '../../../src/hostagent/instance/driver.ts';
+import type { InstanceObservation, RuntimeSpec } from '../../../src/hostagent/instance/driver.ts';
 import { readLxcState, writeLxcState } from '../../../src/hostagent/instance/lxc/lxc-state.ts';
 import type { NetworkSpec } from '../../../src/hostagent/network/driver.ts';
 import { networkHwaddr } from '../../../src/hostagent/network/names.ts';
@@ -332,7 +332,7 @@ describe('host: hostagent drivers', function () {
       const limit = Number(readCgroupFile(pid, 'memory.limit_in_bytes', 'memory.max'));
       return limit < 2 ** 60 ? limit : undefined; // v1 has no word for none
     };
-    const buildSpec = (): InstanceSpec => ({
+    const buildSpec = (): RuntimeSpec => ({
       name: 'default_web',
       uid: 'i1',
       epoch: 2,
@@ -563,20 +563,20 @@ describe('host: hostagent drivers', function () {
       const isFrozen = (): boolean =>
         /^(1|FROZEN)$/.test(readCgroupFile(pid, 'cgroup.freeze', 'freezer.state'));
       const seen: boolean[] = [];
-      const isWhole = await instances.whileStill(spec.name, 10_000, async () => {
+      const isWhole = await instances.whileQuiesced(spec.name, 10_000, async () => {
         seen.push(isFrozen());
         await instances.apply({ action: 'thaw', name: spec.name }, signal);
         seen.push(isFrozen());
       });
-      const isInTime = await instances.whileStill(spec.name, 50, async () => {
+      const isInTime = await instances.whileQuiesced(spec.name, 50, async () => {
         await eventually(isFrozen, (frozen) => !frozen);
       });
       assert.deepEqual([seen, isWhole, isInTime, isFrozen()], [[true, false], false, false, false]);
       // As when its root disk and its volume have one schedule: the longer copy counts.
       const longer = Promise.withResolvers<undefined>();
-      const shorter = instances.whileStill(spec.name, 10_000, () => longer.promise);
+      const shorter = instances.whileQuiesced(spec.name, 10_000, () => longer.promise);
       await eventually(isFrozen, (frozen) => frozen);
-      const isLongerWhole = await instances.whileStill(spec.name, 10_000, async () => {
+      const isLongerWhole = await instances.whileQuiesced(spec.name, 10_000, async () => {
         longer.resolve(undefined);
         assert.deepEqual([await shorter, isFrozen()], [true, true]);
       });

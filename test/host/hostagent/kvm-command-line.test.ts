@@ -7,7 +7,7 @@ import { systemClock as clock } from '../../../src/base/clock.ts';
 import { silentLogger } from '../../../src/base/logger.ts';
 import { createCommandBroker } from '../../../src/hostagent/exec/command-broker.ts';
 import { vmProgram } from '../../../src/hostagent/exec/jail.ts';
-import type { InstanceSpec, MachineSpec } from '../../../src/hostagent/instance/driver.ts';
+import type { RuntimeSpec, MachineSpec } from '../../../src/hostagent/instance/driver.ts';
 import { writeAgentLoader } from '../../../src/hostagent/instance/qemu/launch-machine.ts';
 import { writeConfigDrive } from '../../../src/hostagent/instance/qemu/guest/write-config-drive.ts';
 import { firmwareOf } from '../../../src/hostagent/instance/qemu/hardware/board.ts';
@@ -29,7 +29,7 @@ async function tryLaunch(machine: MachineSpec, hasVhost: boolean) {
   const home = await mkdtemp(join(tmpdir(), 'muster-kvm-'));
   const commands = createCommandBroker(silentLogger);
   const rootfs = join(home, 'disk');
-  const spec: InstanceSpec = {
+  const spec: RuntimeSpec = {
     name: 'vm',
     uid: 'u',
     epoch: 1,

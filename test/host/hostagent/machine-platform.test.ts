@@ -82,7 +82,7 @@ describe("host: a virtual machine's platform", () => {
     };
     try {
       await machine.desired({}, { isRunning: false });
-      await machine.driver.whileStill('default_vm', 600_000, async () => {
+      await machine.driver.whileQuiesced('default_vm', 600_000, async () => {
         await machine.desired();
         assert.deepEqual(
           [

@@ -9,7 +9,7 @@ import { readLiveLimits } from '../../../src/api/placement/live-move.ts';
 import { systemClock as clock } from '../../../src/base/clock.ts';
 import { silentLogger as logger } from '../../../src/base/logger.ts';
 import { vmProgram } from '../../../src/hostagent/exec/jail.ts';
-import type { InstanceSpec, LiveSource } from '../../../src/hostagent/instance/driver.ts';
+import type { RuntimeSpec, LiveSource } from '../../../src/hostagent/instance/driver.ts';
 import { createInstanceRecords } from '../../../src/hostagent/instance/instance-records.ts';
 import { connectIn } from '../../../src/hostagent/instance/qemu/connect-in.ts';
 import { firmware } from '../../../src/hostagent/instance/qemu/hardware/board.ts';
@@ -46,7 +46,7 @@ describe('host: a virtual machine', () => {
   /** Answers how to end it. */
   async function beginCopy(maxMs = copyMs): Promise<() => Promise<boolean>> {
     const begun = Promise.withResolvers<() => void>();
-    const copied = here.driver.whileStill(name, maxMs, () => new Promise((end) => begun.resolve(end)));
+    const copied = here.driver.whileQuiesced(name, maxMs, () => new Promise((end) => begun.resolve(end)));
     copied.catch(begun.reject);
     const end = await begun.promise;
     return () => {
@@ -55,7 +55,7 @@ describe('host: a virtual machine', () => {
     };
   }
 
-  async function stopWithMemory(changes: Partial<InstanceSpec> = {}): Promise<void> {
+  async function stopWithMemory(changes: Partial<RuntimeSpec> = {}): Promise<void> {
     const stop = () =>
       here.desired({ ...changes, keepsMemory: true }, { isRunning: false }).then(here.observe);
     await eventually(stop, (seen) => seen?.state === 'Stopped', 40_000);
@@ -68,7 +68,7 @@ describe('host: a virtual machine', () => {
   }
 
   /** Up to the hand-over. */
-  async function sendOver(changes: Partial<InstanceSpec> = {}): Promise<void> {
+  async function sendOver(changes: Partial<RuntimeSpec> = {}): Promise<void> {
     await there.desired(changes, { isRunning: false });
     const open: LiveSource['open'] = (answers, until) =>
       memoryOf(here).send(name, { answers, limits: readLiveLimits() }, until);

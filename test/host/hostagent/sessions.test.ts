@@ -6,7 +6,7 @@ import { systemClock } from '../../../src/base/clock.ts';
 import { silentLogger } from '../../../src/base/logger.ts';
 import { createCommandBroker, type CommandBroker } from '../../../src/hostagent/exec/command-broker.ts';
 import { createHost, type Host } from '../../../src/hostagent/host.ts';
-import type { InstanceProgram, InstanceSpec } from '../../../src/hostagent/instance/driver.ts';
+import type { InstanceProgram, RuntimeSpec } from '../../../src/hostagent/instance/driver.ts';
 import { createTestHost, eventually, type TestHost } from '../../support/host/test-host.ts';
 
 const signal = new AbortController().signal;
@@ -45,7 +45,7 @@ describe('host: sessions in a container', function () {
     await host.storage.dir.apply(pool, { action: 'createPool' }, signal);
     await host.storage.dir.apply(pool, { action: 'createVolume', volume }, signal);
     rootfs = join(pool.source, 'instances', volume.name, 'rootfs');
-    const spec: InstanceSpec = {
+    const spec: RuntimeSpec = {
       name,
       uid: 'i1',
       epoch: 1,

@@ -33,7 +33,7 @@ describe('consensus/peer, members without a replica', function () {
   let spares: readonly ConsensusMember[];
 
   before(async () => {
-    const timing = { directSpares: 0, leaderPatienceMs: 3_000 };
+    const timing = { directSpares: 0, leaderTimeoutMs: 3_000 };
     cluster = await ConsensusCluster.start(3, timing, noteAttachments(attachments));
     await cluster.promoteAll();
     spares = [await cluster.join(), await cluster.join()];

@@ -38,7 +38,7 @@ describe('consensus/peer, a cluster with hubs', function () {
     }, 30_000);
 
   before(async () => {
-    cluster = await ConsensusCluster.start(3, { directSpares: 0, leaderPatienceMs: 10_000 }, createLog());
+    cluster = await ConsensusCluster.start(3, { directSpares: 0, leaderTimeoutMs: 10_000 }, createLog());
     await cluster.promoteAll();
     while (spares.length < 6) spares.push(await cluster.join());
     await waitUntilAtHubs();

@@ -14,7 +14,7 @@ describe('consensus/membership', function () {
   let cluster: ConsensusCluster;
 
   beforeEach(async () => {
-    cluster = await ConsensusCluster.start(3, { leaderPatienceMs: 1_500 });
+    cluster = await ConsensusCluster.start(3, { leaderTimeoutMs: 1_500 });
   });
 
   afterEach(() => cluster.close());

@@ -76,7 +76,7 @@ describe('consensus/store, three members', function () {
   let cluster: ConsensusCluster;
 
   beforeEach(async () => {
-    cluster = await ConsensusCluster.start(3, { leaderPatienceMs: 2_000 });
+    cluster = await ConsensusCluster.start(3, { leaderTimeoutMs: 2_000 });
     await cluster.promoteAll();
   });
 

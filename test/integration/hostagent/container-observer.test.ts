@@ -3,7 +3,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { readBootId } from '../../../src/hostagent/exec/process-identity.ts';
-import type { InstanceSpec } from '../../../src/hostagent/instance/driver.ts';
+import type { RuntimeSpec } from '../../../src/hostagent/instance/driver.ts';
 import {
   ContainerObserver,
   type ContainerObserverDeps,
@@ -14,7 +14,7 @@ import { hasEndedByItself } from '../../../src/hostagent/instance/plan-with-rest
 
 describe('looks at a container that others work on', () => {
   const name = 'default_web';
-  const spec = { name, uid: 'u', epoch: 1 } as InstanceSpec; // a look reads no more of it
+  const spec = { name, uid: 'u', epoch: 1 } as RuntimeSpec; // a look reads no more of it
   const { signal } = new AbortController();
   let directory: string;
   let states: LxcStates;

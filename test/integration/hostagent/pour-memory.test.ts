@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { connect, createServer, type AddressInfo } from 'node:net';
-import { pourMemory } from '../../../src/hostagent/instance/qemu/migration/migration.ts';
+import { streamMemory } from '../../../src/hostagent/instance/qemu/migration/migration.ts';
 
 describe('loading saved memory', () => {
   for (const rest of [[], ['more', 'and more']]) {
@@ -17,7 +17,7 @@ describe('loading saved memory', () => {
         await once(socket, 'close');
         yield* rest.map((text) => Buffer.from(text));
       }
-      await pourMemory(read(), socket);
+      await streamMemory(read(), socket);
       assert.equal(socket.bytesWritten, 3);
     });
   }

@@ -99,7 +99,7 @@ describe('hostagent: a start, and work that needs a disk at rest', () => {
       }),
       supply: () => Promise.resolve(),
       apply: () => starting.run().then(() => told.push('start')),
-      async whileStill(_name: string, _ms: number, copy: () => Promise<void>) {
+      async whileQuiesced(_name: string, _ms: number, copy: () => Promise<void>) {
         if (told.includes('start')) told.push('freeze');
         return copy().then(() => true);
       },

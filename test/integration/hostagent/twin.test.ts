@@ -5,7 +5,7 @@ import { createServer, type Server } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { identifyProcess } from '../../../src/hostagent/exec/process-identity.ts';
-import type { InstanceSpec } from '../../../src/hostagent/instance/driver.ts';
+import type { RuntimeSpec } from '../../../src/hostagent/instance/driver.ts';
 import { Machine } from '../../../src/hostagent/instance/qemu/machine.ts';
 import { writeMachineState } from '../../../src/hostagent/instance/qemu/machine-state.ts';
 import type { QemuDriverDeps } from '../../../src/hostagent/instance/qemu/machine-tools.ts';
@@ -14,7 +14,7 @@ import { FakeClock } from '../../support/fake-clock.ts';
 
 describe('hostagent: a machine that has arrived from another cluster', () => {
   const name = 'default_vm';
-  const spec = { name, uid: 'u', epoch: 1, devices: [] } as unknown as InstanceSpec; // a pause reads no more of it
+  const spec = { name, uid: 'u', epoch: 1, devices: [] } as unknown as RuntimeSpec; // a pause reads no more of it
   let machine: Machine;
   let qemu: Server;
   let directory: string;
@@ -50,7 +50,7 @@ describe('hostagent: a machine that has arrived from another cluster', () => {
   }
 
   it('is not let run by the end of a snapshot that began before it was there', async () => {
-    await machine.pauses.whileStill(1_000, arrive);
+    await machine.pauses.whileQuiesced(1_000, arrive);
     assert.equal((await machine.observe(signal)).isFrozen, true);
     await machine.apply({ action: 'thaw', name }, signal);
     assert.equal((await machine.observe(signal)).isFrozen, false);
@@ -58,7 +58,7 @@ describe('hostagent: a machine that has arrived from another cluster', () => {
 
   it('runs after a snapshot during which it was thawed', async () => {
     await arrive();
-    await machine.pauses.whileStill(1_000, () => machine.apply({ action: 'thaw', name }, signal));
+    await machine.pauses.whileQuiesced(1_000, () => machine.apply({ action: 'thaw', name }, signal));
     assert.equal((await machine.observe(signal)).isFrozen, false);
   });
 });

@@ -1,6 +1,6 @@
 import type { Instance } from '../../../src/api/generated/instance.ts';
 import { instances, members } from '../../../src/api/generated/resources.ts';
-import { isHeldStill } from '../../../src/api/placement/move.ts';
+import { isHeldForHandover } from '../../../src/api/placement/move.ts';
 import { findStartObstacle } from '../../../src/hostagent/instance/start/start-obstacle.ts';
 import type { Guard } from '../../../src/hostagent/lease/guard.ts';
 import { announceShutdown } from '../../../src/hostagent/lease/lease-agent.ts';
@@ -112,7 +112,7 @@ export class SimHost {
       const phase =
         move?.phase === 'Copying' ? 'Stopping' : move?.phase === 'Finishing' ? 'Copied' : undefined;
       if (move?.to === this.name && phase !== undefined) await report({ move: { phase } });
-    } else if (isHeldStill(instance)) {
+    } else if (isHeldForHandover(instance)) {
       this.#end(name);
       this.#endedByItself.delete(name);
       if (move?.phase === 'Stopping')

@@ -6,7 +6,7 @@ import { quoteForShell } from '../../../src/base/quote-for-shell.ts';
 import { eventually } from '../eventually.ts';
 import type { BareHost } from './bare-host.ts';
 
-const patienceMs = 180_000;
+const timeoutMs = 180_000;
 
 /** A command that somebody has typed on a host, and whose questions they answer. */
 export function openTerminal(host: BareHost, command: string) {
@@ -21,7 +21,7 @@ export function openTerminal(host: BareHost, command: string) {
   /** The next that is shown like this. */
   async function expect(pattern: RegExp): Promise<RegExpExecArray> {
     const look = () => pattern.exec(screen.text.slice(screen.read));
-    await eventually(`${pattern.source} on ${host.name}`, patienceMs, () => {
+    await eventually(`${pattern.source} on ${host.name}`, timeoutMs, () => {
       assert(look() !== null || child.exitCode !== null, screen.text);
       return Promise.resolve();
     });

@@ -14,7 +14,7 @@ interface VisitOptions extends BrowserContextOptions {
 
 type Flow = (visit: Visit, begin: (path: string, options?: VisitOptions) => Promise<Visit>) => Promise<void>;
 
-const patienceMs = 60_000;
+const timeoutMs = 60_000;
 
 /**
  * Registers mocha's hooks for a Chromium, and answers what registers a flow: a test that begins at `path` in a browser
@@ -46,7 +46,7 @@ export function useBrowser(cluster: () => TestCluster) {
         ...settings,
       }),
     );
-    context.setDefaultTimeout(patienceMs);
+    context.setDefaultTimeout(timeoutMs);
     const visit = new Visit(await context.newPage(), checked);
     await visit.page.goto(link.replace('/ui/login', `/ui/${path}`));
     await visit.settle().catch((cause: unknown) => {

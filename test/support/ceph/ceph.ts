@@ -145,10 +145,10 @@ async function kill(daemon: ChildProcess): Promise<void> {
   if (daemon.kill('SIGKILL')) await once(daemon, 'exit');
 }
 
-type Whereabouts = Readonly<Record<'address' | 'directory' | 'fsid' | 'monitor', string>>;
+type MemberEndpoints = Readonly<Record<'address' | 'directory' | 'fsid' | 'monitor', string>>;
 
 // The manager is there to count what is used. Its modules would take longer to load than all the rest to start.
-function formatConfig({ directory, fsid, address, monitor }: Whereabouts, osds: number): string {
+function formatConfig({ directory, fsid, address, monitor }: MemberEndpoints, osds: number): string {
   return `[global]
 fsid = ${fsid}
 mon_host = ${monitor}

@@ -6,7 +6,7 @@ import type {
   InstanceDriver,
   InstanceObservation,
   InstanceProgram,
-  InstanceSpec,
+  RuntimeSpec,
   InstanceStep,
 } from '../../../src/hostagent/instance/driver.ts';
 import { eventually } from '../host/test-host.ts';
@@ -14,7 +14,7 @@ import { eventually } from '../host/test-host.ts';
 export interface InstanceWorld {
   readonly driver: InstanceDriver;
   /** Its root file system boots, and ends when it is asked to. */
-  readonly spec: InstanceSpec;
+  readonly spec: RuntimeSpec;
   readonly device: { readonly spec: DeviceSpec; readonly attachments: readonly Attachment[] };
   /** Whether what runs has the device, as it sees that itself. */
   isPlugged(observed: InstanceObservation): boolean;
@@ -223,9 +223,9 @@ export function describeInstanceDriver(name: string, open: () => InstanceWorld):
       const look = async (): Promise<void> => {
         seen.push((await observeRunning()).isFrozen);
       };
-      assert.equal(await driver.whileStill(spec.name, 10_000, look), true);
+      assert.equal(await driver.whileQuiesced(spec.name, 10_000, look), true);
       await assert.rejects(
-        driver.whileStill(spec.name, 10_000, () => Promise.reject(new Error('disk full'))),
+        driver.whileQuiesced(spec.name, 10_000, () => Promise.reject(new Error('disk full'))),
         /disk full/,
       );
       await look();

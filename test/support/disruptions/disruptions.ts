@@ -5,7 +5,7 @@ import { findCondition } from '../../../src/api/conditions.ts';
 import type { Instance } from '../../../src/api/generated/instance.ts';
 import * as kinds from '../../../src/api/generated/resources.ts';
 import { withoutHistory } from '../../../src/api/instance/without-history.ts';
-import { findMoveHindrance } from '../../../src/api/placement/move-target.ts';
+import { readMoveBlocker } from '../../../src/api/placement/move-target.ts';
 import { readDiskID } from '../../../src/api/storage/disk-requests.ts';
 import { hasFinished } from '../../../src/operations/advance-operation.ts';
 import type { Subject } from './subject.ts';
@@ -72,8 +72,8 @@ export const disruptions = {
         assert(seen !== undefined && seen.metadata.uid === asked.metadata.uid, 'it was deleted');
         if (seen.spec.placement?.member !== target) return true;
         if (seen.status?.member === target) return seen.status.move === undefined;
-        const hindrance = findMoveHindrance(seen);
-        assert(hindrance === undefined, hindrance);
+        const blocker = readMoveBlocker(seen);
+        assert(blocker === undefined, blocker);
         return false;
       });
     },

@@ -8,7 +8,7 @@ import { isServing } from '../../../src/api/instance/is-ready.ts';
 import type { KubernetesObject } from '../../../src/api/meta.ts';
 import type { Resource } from '../../../src/api/resource.ts';
 import type { ClusterApi } from '../../../src/runtime/cluster-api.ts';
-import { outlastElection } from '../../../src/runtime/outlast-election.ts';
+import { retryDuringElection } from '../../../src/runtime/retry-during-election.ts';
 import { watchUntil } from '../../../src/runtime/watch-until.ts';
 import { neverAborted } from '../build-objects.ts';
 import { eventually } from '../eventually.ts';
@@ -111,7 +111,7 @@ export class Subject {
 
   async read(name = this.name): Promise<Instance> {
     const place = { namespace: 'default', name };
-    const found = await outlastElection(() => this.#api.get(kinds.instances, place, neverAborted));
+    const found = await retryDuringElection(() => this.#api.get(kinds.instances, place, neverAborted));
     return found ?? assert.fail('it was deleted');
   }
 
@@ -124,11 +124,11 @@ export class Subject {
     const { apiVersion, kind, namespaced } = resource;
     const metadata = { name, labels, ...(namespaced && { namespace: 'default' }) };
     const object = { apiVersion, kind, metadata, spec } as unknown as T; // the API validates it
-    return outlastElection(() => this.#api.create(resource, object, neverAborted));
+    return retryDuringElection(() => this.#api.create(resource, object, neverAborted));
   }
 
   patch<T extends KubernetesObject>(resource: Resource<T>, name: string, patch: object): Promise<T> {
-    return outlastElection(() =>
+    return retryDuringElection(() =>
       this.#api.mergePatch(resource, { namespace: 'default', name }, patch, {}, neverAborted),
     );
   }

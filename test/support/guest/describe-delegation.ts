@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { isTrouble } from '../../../src/hostagent/device/attach-device.ts';
+import { isProblem } from '../../../src/hostagent/device/attach-device.ts';
 import { createNodeDriver, resolveNode } from '../../../src/hostagent/device/node.ts';
 import type { GuestHost } from './guest-host.ts';
 import { zfsOf } from './zfs-host.ts';
@@ -12,7 +12,7 @@ export function describeDelegation(guest: GuestHost): void {
   const deviceOf = (dataset: string) => resolveNode('own', 'unix-char', { source: '/dev/zfs', dataset });
   async function attach(dataset: string) {
     const attachments = await createNodeDriver().attach(deviceOf(dataset), signal);
-    return isTrouble(attachments) ? assert.fail(attachments.message) : attachments;
+    return isProblem(attachments) ? assert.fail(attachments.message) : attachments;
   }
   async function plug(dataset: string): Promise<void> {
     const attachments = await attach(dataset);

@@ -5,7 +5,7 @@ import { silentLogger } from '../../../src/base/logger.ts';
 import type { NicSpec } from '../../../src/hostagent/device/driver.ts';
 import { createCommandBroker } from '../../../src/hostagent/exec/command-broker.ts';
 import { createHost } from '../../../src/hostagent/host.ts';
-import type { InstanceSpec } from '../../../src/hostagent/instance/driver.ts';
+import type { RuntimeSpec } from '../../../src/hostagent/instance/driver.ts';
 import { planInstance, type DesiredInstance } from '../../../src/hostagent/instance/plan.ts';
 import { Monitor } from '../../../src/hostagent/instance/qemu/monitor.ts';
 import { neverAborted as signal } from '../build-objects.ts';
@@ -36,7 +36,7 @@ export async function openEmptyMachine(hostName: string) {
   });
   const monitor = new Monitor({ clock, commands }, join(places.machines, name));
   const rootfs = join(host.dataDir, 'volume', 'rootfs');
-  const usual: InstanceSpec = {
+  const usual: RuntimeSpec = {
     name,
     uid: 'u',
     epoch: 1,
@@ -60,7 +60,7 @@ export async function openEmptyMachine(hostName: string) {
     rootfs,
     readStatus: async () => (await monitor.read('query-status', signal))['status'],
     /** One round of the agent. */
-    async desired(changes: Partial<InstanceSpec> = {}, more: Partial<DesiredInstance> = {}): Promise<void> {
+    async desired(changes: Partial<RuntimeSpec> = {}, more: Partial<DesiredInstance> = {}): Promise<void> {
       const spec = { ...usual, ...changes };
       const desired = {
         spec,

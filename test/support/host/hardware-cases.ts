@@ -6,7 +6,7 @@ import { test } from 'node:test';
 import type { InstanceDevice } from '../../../src/api/generated/instance.ts';
 import { systemClock as clock } from '../../../src/base/clock.ts';
 import { createLogger } from '../../../src/base/logger.ts';
-import { isTrouble } from '../../../src/hostagent/device/attach-device.ts';
+import { isProblem } from '../../../src/hostagent/device/attach-device.ts';
 import { findNodes } from '../../../src/hostagent/device/find-nodes.ts';
 import { createNodeDriver } from '../../../src/hostagent/device/node.ts';
 import { createTpmDriver, resolveTpm } from '../../../src/hostagent/device/tpm.ts';
@@ -42,7 +42,7 @@ async function plugNodes(device: InstanceDevice): Promise<void> {
   const { nodes } = await findNodes(new Map([['one', device]]), { gpus: ['0000:00:09.0'], usb: ['*'] });
   for (const node of nodes) {
     const attachments = await createNodeDriver().attach(node, signal);
-    assert(!isTrouble(attachments));
+    assert(!isProblem(attachments));
     await instances.apply({ action: 'plug', name, device: node.spec, attachments }, signal);
   }
 }

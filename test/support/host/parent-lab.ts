@@ -6,7 +6,7 @@ import type { Instance, InstanceDeviceNic } from '../../../src/api/generated/ins
 import type { Network } from '../../../src/api/generated/network.ts';
 import { musterApiVersion as apiVersion } from '../../../src/api/meta.ts';
 import { createNicDriver } from '../../../src/hostagent/device/nic-driver.ts';
-import { isTrouble } from '../../../src/hostagent/device/attach-device.ts';
+import { isProblem } from '../../../src/hostagent/device/attach-device.ts';
 import type { ResolvedNic } from '../../../src/hostagent/device/driver.ts';
 import { resolveNic } from '../../../src/hostagent/device/nic.ts';
 import type { Host } from '../../../src/hostagent/host.ts';
@@ -50,7 +50,7 @@ export async function openParentLab(host: Host, image: VolumeImage, run: (script
   const pidOf = async (name: string) => (await instances.observe(`default_${name}`, signal))?.pid ?? 0;
   async function attach(nic: ResolvedNic) {
     const answer = await nics.attach(nic, signal);
-    return isTrouble(answer) ? assert.fail(answer.message) : answer;
+    return isProblem(answer) ? assert.fail(answer.message) : answer;
   }
   const plugAttached = (
     owner: string,

@@ -8,7 +8,7 @@ import { findNodes } from '../../../src/hostagent/device/find-nodes.ts';
 import { resolveNode } from '../../../src/hostagent/device/node.ts';
 import { createCommandBroker } from '../../../src/hostagent/exec/command-broker.ts';
 import { createHost } from '../../../src/hostagent/host.ts';
-import type { InstanceSpec } from '../../../src/hostagent/instance/driver.ts';
+import type { RuntimeSpec } from '../../../src/hostagent/instance/driver.ts';
 import { Monitor } from '../../../src/hostagent/instance/qemu/monitor.ts';
 import { eventually } from '../eventually.ts';
 
@@ -18,7 +18,7 @@ const { instances } = await createHost({ commands, clock, dataDir: '/run/data' }
 const name = 'default_vm';
 const monitor = new Monitor({ clock, commands }, `/run/data/machines/${name}`);
 const ask = async (command: string) => JSON.stringify(await monitor.ask(command, {}, signal));
-const spec: InstanceSpec = {
+const spec: RuntimeSpec = {
   name,
   uid: 'u',
   epoch: 1,

@@ -39,7 +39,7 @@ describe('api/capture: one capture', () => {
 
   it('has the only freeze outside the instance drivers', () => {
     assert.deepEqual(
-      listFiles(/\.whileStill\(/).filter((file) => !file.startsWith('hostagent/instance/')),
+      listFiles(/\.whileQuiesced\(/).filter((file) => !file.startsWith('hostagent/instance/')),
       ['hostagent/snapshot/freeze-writers.ts'],
     );
   });

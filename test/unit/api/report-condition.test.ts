@@ -13,12 +13,12 @@ const lost: ConditionText = {
 };
 
 /** What is said, for which generation, after how many seconds. */
-type Said = readonly [saying: ConditionText, generation: number, seconds: number];
+type Said = readonly [conditionText: ConditionText, generation: number, seconds: number];
 
 function report(said: readonly Said[]): Reporting {
   const status: Reporting = {};
-  for (const [saying, generation, seconds] of said)
-    reportCondition({ generation }, status, 'Ready', saying, seconds * 1_000);
+  for (const [conditionText, generation, seconds] of said)
+    reportCondition({ generation }, status, 'Ready', conditionText, seconds * 1_000);
   return status;
 }
 

@@ -23,18 +23,18 @@ function createWorld() {
     },
     /** What a controller does: writes the condition and tells of it. */
     change: (type: string, said: Partial<Condition>, isBookkeeping = false): void => {
-      const isTrouble = said.status === 'False';
+      const isProblem = said.status === 'False';
       const condition = buildCondition(type, said);
       const pool = buildPool('local', { uid: '1', status: { conditions: [condition] } });
       stored.set('local', pool);
-      events.report(pool, [{ condition, isTrouble, isBookkeeping }]);
+      events.report(pool, [{ condition, isProblem, isBookkeeping }]);
     },
     delete: () => stored.delete('local'),
     markDeleted: (type: string, said: Partial<Condition>): void => {
       const condition = buildCondition(type, said);
       const deletionTimestamp = '2026-01-01T00:00:00Z';
       events.report(buildPool('local', { uid: '1', deletionTimestamp }), [
-        { condition, isTrouble: false, isBookkeeping: true },
+        { condition, isProblem: false, isBookkeeping: true },
       ]);
     },
   };

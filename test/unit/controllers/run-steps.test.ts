@@ -51,7 +51,7 @@ describe('controllers/run-steps', () => {
     const { result, said } = run([step('B', blocked), step('A', settled)], [old]);
     assert.deepEqual((await result).unsettled, { status: 'False', reason: 'Missing', message: 'no pool' });
     assert.deepEqual(
-      (await result).changed.map(({ isTrouble, condition }) => [condition.type, isTrouble]),
+      (await result).changed.map(({ isProblem, condition }) => [condition.type, isProblem]),
       [['B', true]],
     );
     assert.deepEqual(said(), ['A True A "" 01-01 -', 'B False Missing "no pool" 02-02 4']);

@@ -6,7 +6,7 @@ import type { KubernetesObject } from '../../../src/api/meta.ts';
 import { namePassSnapshot } from '../../../src/controllers/transfer/capture-originals.ts';
 import { fetchDisks } from '../../../src/controllers/transfer/fetch-disks.ts';
 import { handOver, tidy } from '../../../src/controllers/transfer/hand-over.ts';
-import type { Passage } from '../../../src/controllers/transfer/passage.ts';
+import type { TransferContext } from '../../../src/controllers/transfer/transfer-context.ts';
 import { plan } from '../../../src/controllers/transfer/plan.ts';
 import { carryAlong, prepare } from '../../../src/controllers/transfer/prepare.ts';
 import { Side } from '../../../src/controllers/transfer/side.ts';
@@ -24,11 +24,16 @@ function openSide(objects: readonly KubernetesObject[], deeds?: string[]): Side 
   return new Side({ own: api, linked: () => api }, 'rome', 'default', neverAborted);
 }
 
-function buildPassage(spec: TransferSpec, status: TransferStatus, source: Side, target: Side): Passage {
+function buildTransferContext(
+  spec: TransferSpec,
+  status: TransferStatus,
+  source: Side,
+  target: Side,
+): TransferContext {
   const stored = { apiVersion: '', kind: 'Transfer', metadata: { name: 'away', uid: 'secret' }, spec };
   const disks = [{ ...spec.of, uid: 'original' }];
-  const passage = { stored, spec, status: { disks, ...status }, run, source, target };
-  return { ...passage, nowMs: 0, warn: () => undefined };
+  const context = { stored, spec, status: { disks, ...status }, run, source, target };
+  return { ...context, nowMs: 0, warn: () => undefined };
 }
 
 describe('controllers: a Transfer', () => {
@@ -43,17 +48,19 @@ describe('controllers: a Transfer', () => {
       metadata: { name: `web.transfer-${run}-final` },
       spec: { of: web },
     };
-    await fetchDisks(buildPassage(move, { final: true }, openSide([held, early], deeds), openSide([held])));
+    await fetchDisks(
+      buildTransferContext(move, { final: true }, openSide([held, early], deeds), openSide([held])),
+    );
     assert.match(deeds.join(), /^create web\.transfer-[0-9a-f]{12}-final$/);
   });
 
   it('deletes an original for its copy, and not for another instance of that name', async () => {
     const handOverTo = async (isCopy: boolean) => {
       const deeds: string[] = [];
-      const passage = buildPassage(move, { final: true }, openSide([held], deeds), openSide([]));
-      const restored = isCopy ? { snapshot: namePassSnapshot(passage, web) } : undefined;
+      const context = buildTransferContext(move, { final: true }, openSide([held], deeds), openSide([]));
+      const restored = isCopy ? { snapshot: namePassSnapshot(context, web) } : undefined;
       const target = openSide([buildInstance('web', { status: { state: 'Running', restored } })]);
-      await handOver({ ...passage, target });
+      await handOver({ ...context, target });
       return deeds;
     };
     assert.deepEqual(await handOverTo(true), ['delete web']);
@@ -61,15 +68,15 @@ describe('controllers: a Transfer', () => {
   });
 
   it('takes no snapshot for its own that has only the name', async () => {
-    const passage = buildPassage(move, { final: true }, openSide([]), openSide([held]));
+    const context = buildTransferContext(move, { final: true }, openSide([]), openSide([held]));
     const early = {
       apiVersion: '',
       kind: 'Snapshot',
-      metadata: { name: namePassSnapshot(passage, web) },
+      metadata: { name: namePassSnapshot(context, web) },
       spec: { of: web },
     };
     await assert.rejects(
-      async () => fetchDisks({ ...passage, source: openSide([held, early]) }),
+      async () => fetchDisks({ ...context, source: openSide([held, early]) }),
       /deleted or replaced/,
     );
   });
@@ -80,7 +87,12 @@ describe('controllers: a Transfer', () => {
       const target = openSide([buildInstance('web', { spec: { hold: run, from } })], deeds);
       target.changeDisk = () => Promise.resolve(void deeds.push('unprotect'));
       await tidy(
-        buildPassage({ ...move, mode: 'Refresh' }, { failure: 'it was cancelled' }, openSide([]), target),
+        buildTransferContext(
+          { ...move, mode: 'Refresh' },
+          { failure: 'it was cancelled' },
+          openSide([]),
+          target,
+        ),
       );
       return deeds;
     };
@@ -92,8 +104,8 @@ describe('controllers: a Transfer', () => {
   const within = { of: web, targetNamespace: 'blue', mode: 'Move' } as const;
 
   it('fails within the cluster when the fetched snapshot is stalled', async () => {
-    const passage = buildPassage(within, { final: true }, openSide([]), openSide([]));
-    const metadata = { name: namePassSnapshot(passage, web), uid: 's', labels: { [transferLabel]: run } };
+    const context = buildTransferContext(within, { final: true }, openSide([]), openSide([]));
+    const metadata = { name: namePassSnapshot(context, web), uid: 's', labels: { [transferLabel]: run } };
     const taken = {
       apiVersion: '',
       kind: 'Snapshot',
@@ -105,7 +117,7 @@ describe('controllers: a Transfer', () => {
     const fetched = { ...taken, spec: { of: web, from: { uid: 's' } }, status: { conditions } };
     await assert.rejects(
       async () =>
-        fetchDisks({ ...passage, source: openSide([held, taken]), target: openSide([held, fetched]) }),
+        fetchDisks({ ...context, source: openSide([held, taken]), target: openSide([held, fetched]) }),
       { name: 'TransferRefused', message: /it is a device node/ },
     );
   });
@@ -116,7 +128,7 @@ describe('controllers: a Transfer', () => {
     const created: unknown[] = [];
     const target = openSide([]);
     target.create = (_resource, one) => Promise.resolve(created.push(Reflect.get(one, 'spec')) as never); // the result is not read
-    await carryAlong(buildPassage(within, {}, openSide([held, profile]), target), held);
+    await carryAlong(buildTransferContext(within, {}, openSide([held, profile]), target), held);
     assert.deepEqual(created, [{ devices: { eth0: { type: 'nic', nic: { network: 'lan' } } } }]);
   });
 
@@ -127,7 +139,7 @@ describe('controllers: a Transfer', () => {
     const spec = { devices: { data: { type: 'disk', disk: { path: '/srv', volume: 'data' } } } } as const;
     const planWith = (status: Instance['status']) =>
       plan(
-        buildPassage(
+        buildTransferContext(
           refresh,
           {},
           openSide([volume]),
@@ -152,7 +164,7 @@ describe('controllers: a Transfer', () => {
       const source = openSide([volume]);
       const from = { kind: 'Transfer', name: 'earlier' } as const;
       const copy = { ...volume, metadata: { name: 'data', annotations }, spec: { ...volume.spec, from } };
-      await prepare(buildPassage(refresh, {}, source, openSide([copy], deeds)));
+      await prepare(buildTransferContext(refresh, {}, source, openSide([copy], deeds)));
       assert.match(deeds.join(), isKept ? /^create volume-data\.overwritten-\w+$/ : /^$/);
     });
   }

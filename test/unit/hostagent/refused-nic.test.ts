@@ -5,9 +5,14 @@ import { buildInstance } from '../../support/build-objects.ts';
 
 describe('hostagent/device/nic', () => {
   it('marks only the NIC whose MAC address was refused', () => {
-    const saying = { status: 'False', reason: 'AddressTaken', message: '', lastTransitionTime: '' } as const;
+    const conditionText = {
+      status: 'False',
+      reason: 'AddressTaken',
+      message: '',
+      lastTransitionTime: '',
+    } as const;
     const status = {
-      conditions: [{ type: 'Resolved', ...saying }],
+      conditions: [{ type: 'Resolved', ...conditionText }],
       heldAddresses: ['lan/00:16:3e:00:00:0a'],
     };
     const network: Network = {

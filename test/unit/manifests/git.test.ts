@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 
 import type { KubernetesObject } from '../../../src/api/meta.ts';
 import { compileKindSchema } from '../../../src/apiserver/schema/kind-schema.ts';
-import { formatRemark } from '../../../src/documents/document-error.ts';
+import { formatDiagnostic } from '../../../src/documents/document-error.ts';
 import { findDrift } from '../../../src/manifests/git/find-drift.ts';
 import { isSpared } from '../../../src/manifests/git/list-pruned.ts';
 import { parseCommit } from '../../../src/manifests/git/parse-commit.ts';
@@ -166,7 +166,9 @@ describe('manifests/git', () => {
 
     it('names no line of what kustomize has built', async () => {
       const { problems } = await plan([build('Thing')], true);
-      assert.deepEqual(problems.map(formatRemark), ['a.yaml: Thing a: this cluster has no such kind in v1']);
+      assert.deepEqual(problems.map(formatDiagnostic), [
+        'a.yaml: Thing a: this cluster has no such kind in v1',
+      ]);
     });
 
     it('reads no more than 1 MiB at once, but all that kustomize has built', async () => {

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { formatRemark } from '../../../src/documents/document-error.ts';
+import { formatDiagnostic } from '../../../src/documents/document-error.ts';
 import { planDirectory } from '../../../src/manifests/plan-directory.ts';
 import { readManifestFiles } from '../../support/read-manifest.ts';
 
@@ -11,8 +11,8 @@ function read(content: Buffer | string, others: Record<string, string> = {}) {
   return {
     objects: apply.map((one) => one.object as unknown as Record<string, unknown>),
     places: apply.map((one) => `${one.object.metadata.name}:${one.line}`),
-    problems: problems.map(formatRemark),
-    warnings: warnings.map(formatRemark),
+    problems: problems.map(formatDiagnostic),
+    warnings: warnings.map(formatDiagnostic),
   };
 }
 
@@ -121,7 +121,7 @@ describe('manifests/parse-manifest', () => {
     ]);
     const { apply, prune, problems, inventory } = planDirectory(files, before, (one) => one);
     assert.deepEqual([apply, prune, inventory], [[], [], before]);
-    assert.deepEqual(problems.map(formatRemark), [
+    assert.deepEqual(problems.map(formatDiagnostic), [
       'a.yaml:5: ConfigMap a: unknown key "namspace" in metadata; did you mean "namespace"?',
       'a.yaml:6: ConfigMap a: unknown key "lables" in metadata; did you mean "labels"?',
     ]);

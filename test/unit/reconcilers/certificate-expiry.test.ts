@@ -15,9 +15,9 @@ describe('reconcilers: expiry of a certificate', () => {
   ];
   for (const { leftDays, status, reason } of cases) {
     it(`says ${reason} ${leftDays} days before the end`, () => {
-      const saying = evaluateExpiry('it', endMs, endMs - leftDays * dayMs);
-      assert.deepEqual([saying.status, saying.reason], [status, reason]);
-      assert.match(saying.message, /2030-06-01/);
+      const conditionText = evaluateExpiry('it', endMs, endMs - leftDays * dayMs);
+      assert.deepEqual([conditionText.status, conditionText.reason], [status, reason]);
+      assert.match(conditionText.message, /2030-06-01/);
     });
   }
 

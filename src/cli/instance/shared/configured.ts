@@ -3,7 +3,7 @@ import { instances, profiles } from '../../../api/generated/resources.ts';
 import type { ClusterConnection } from '../../shared/cluster-connection.ts';
 import { UsageError } from '../../../base/usage-error.ts';
 import { nameKnown } from '../../../base/name-known.ts';
-import { reportHindrance } from './find-hindrance.ts';
+import { reportChangeBlocker } from './find-change-blocker.ts';
 import { getInstance } from './instance-access.ts';
 import { warnOfGit } from './warn-of-git.ts';
 
@@ -41,7 +41,7 @@ export async function openConfigured(
   const change = async (spec: object): Promise<void> => {
     const changed = await clusterApi.mergePatch(instances, { namespace, name }, { spec }, {}, signal);
     warnOfGit(changed, 'changed');
-    await reportHindrance(connection, changed);
+    await reportChangeBlocker(connection, changed);
   };
   return {
     connection,

@@ -10,7 +10,7 @@ import {
   evaluateStopBegun,
 } from '../../../api/instance/instance-progress.ts';
 import { UsageError } from '../../../base/usage-error.ts';
-import { outlastElection } from '../../../runtime/outlast-election.ts';
+import { retryDuringElection } from '../../../runtime/retry-during-election.ts';
 import { waitForInstance } from './wait-for-instance.ts';
 import { createOperation, followOperation } from '../../shared/run-operation.ts';
 
@@ -49,7 +49,7 @@ export async function restart(connection: Connection, instance: Instance, flags:
   if (flags.wait === false) return;
   // Read the instance too, because the Operation records only lasting problems, and not that the application is still
   // starting.
-  const restarted = await outlastElection(() =>
+  const restarted = await retryDuringElection(() =>
     connection.clusterApi.get(instances, instance.metadata, connection.signal),
   );
   const progress = restarted && evaluateRunning(restarted, true);

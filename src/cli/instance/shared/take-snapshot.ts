@@ -1,4 +1,4 @@
-import { findFlaw } from '../../../api/capture/consistency.ts';
+import { findInconsistency } from '../../../api/capture/consistency.ts';
 import { addDuration } from '../../../api/formats/duration.ts';
 import { formatTimestamp } from '../../../api/formats/timestamp.ts';
 import { snapshots } from '../../../api/generated/resources.ts';
@@ -39,11 +39,11 @@ export async function takeSnapshotOf(
         .catch(() => undefined);
     throw error;
   });
-  warnOfFlaw(taken);
+  warnOfInconsistency(taken);
   return taken;
 }
 
-export function warnOfFlaw({ metadata, status }: Snapshot): void {
-  const flaw = findFlaw(status?.capture);
+export function warnOfInconsistency({ metadata, status }: Snapshot): void {
+  const flaw = findInconsistency(status?.capture);
   if (flaw !== undefined) console.error(`Warning: snapshot ${metadata.name}: ${flaw}`);
 }

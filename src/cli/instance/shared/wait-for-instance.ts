@@ -5,14 +5,14 @@ import { isWorthShowing, openProgressLine } from '../../shared/progress-line.ts'
 import { findUnplaced, type Progress, type Waiting } from '../../../api/instance/instance-progress.ts';
 import { watchUntil } from '../../../runtime/watch-until.ts';
 
-const patienceMs = 120_000;
+const timeoutMs = 120_000;
 /**
  * How long an instance may stay unplaced. That is enough for a new pool or network, and waiting longer does not help if
  * capacity is missing.
  */
-const placementPatienceMs = 10_000;
+const placementTimeoutMs = 10_000;
 /** The limit for the whole command. It exceeds the waits, so that the command can report what it was waiting for. */
-export const instanceCommandMs = 2 * patienceMs + 30_000;
+export const instanceCommandMs = 2 * timeoutMs + 30_000;
 
 export interface Awaited {
   readonly evaluate: (instance: Instance) => Progress;
@@ -27,7 +27,7 @@ export async function waitForInstance(
   { evaluate, done }: Awaited,
 ): Promise<Instance | undefined> {
   const { name, uid } = metadata;
-  let endMs = performance.now() + patienceMs;
+  let endMs = performance.now() + timeoutMs;
   using line = openProgressLine();
   let last = { message: '', sinceMs: performance.now() };
   const { found } = await watchUntil(connection, instances, metadata, (instance) => {
@@ -43,9 +43,9 @@ export async function waitForInstance(
     const nowMs = performance.now();
     const isNews = message !== last.message;
     if (isNews) last = { message, sinceMs: nowMs };
-    if (nowMs - last.sinceMs > placementPatienceMs) refuseUnplaced(instance);
+    if (nowMs - last.sinceMs > placementTimeoutMs) refuseUnplaced(instance);
     // Work that reports its progress may take any time, as long as it advances.
-    if (isNews && isCopying(instance)) endMs = nowMs + patienceMs;
+    if (isNews && isCopying(instance)) endMs = nowMs + timeoutMs;
     if (nowMs > endMs) throw explainPatience(name, message);
     if (isWorthShowing(nowMs - last.sinceMs)) line.show(`${name}: ${message}`);
     return undefined;
@@ -88,7 +88,7 @@ function refuseUnplaced(instance: Instance): void {
 }
 
 function explainPatience(name: string, message: string): Error {
-  const seconds = patienceMs / 1_000;
+  const seconds = timeoutMs / 1_000;
   return new Error(
     `${name} after ${seconds} s: ${message}; it continues in the background, and "muster info ${name}" shows its progress`,
   );

@@ -3,7 +3,7 @@ import { networks, profiles, storagePools } from '../../../api/generated/resourc
 import type { KubernetesObject, ObjectMeta } from '../../../api/meta.ts';
 import type { Resource } from '../../../api/resource.ts';
 import { plainLine } from '../../../base/plain-line.ts';
-import { formatRemark } from '../../../documents/document-error.ts';
+import { formatDiagnostic } from '../../../documents/document-error.ts';
 import type { YamlNode } from '../../../documents/node.ts';
 import type { Schema } from '../../../documents/to-json.ts';
 import type { LxdForm, Site } from '../../../lxd/forms/lxd-form.ts';
@@ -71,7 +71,7 @@ export async function readInput<Spec extends object>(
       send().catch((cause: unknown) => {
         const field = isApiError(cause, 'Invalid') ? cause.status.details?.causes?.[0]?.field : undefined;
         if (field?.startsWith('spec') !== true) throw cause;
-        throw new Error(formatRemark({ ...locate(field), problem: 'refused' }), { cause });
+        throw new Error(formatDiagnostic({ ...locate(field), problem: 'refused' }), { cause });
       }),
   };
 }

@@ -1,6 +1,6 @@
 import type { Clock } from '../../../base/clock.ts';
 
-export interface NodeSight {
+export interface NodeObservation {
   /** The leader that the local node reports. */
   readonly leaderId: string | undefined;
   /** This member has a peer connection to a leader. */
@@ -28,7 +28,7 @@ export class StuckNode {
   }
 
   /** Returns why the node must be restarted, or undefined. */
-  look(sight: NodeSight): string | undefined {
+  look(sight: NodeObservation): string | undefined {
     const nowMs = this.#clock.monotonicMs();
     const { leaderId, isFollowing, hasFailed, isDiskFull, isSpare } = sight;
     if (leaderId !== undefined) this.#hasHeardLeader = true;

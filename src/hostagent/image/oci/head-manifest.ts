@@ -3,7 +3,7 @@ import { asObject, asText } from '../../../base/json-object.ts';
 import type { OutboundResponse } from '../../../base/net/outbound/send-request.ts';
 import { findRoute } from '../remote/find-route.ts';
 import type { Reference } from './reference.ts';
-import type { Registry } from './workshop.ts';
+import type { Registry } from './pull-workspace.ts';
 
 const accept = [
   'application/vnd.oci.image.index.v1+json',

@@ -13,7 +13,12 @@ import { withIds } from '../../storage/disk-program.ts';
 import type { ContentSource } from '../image-store.ts';
 import { headManifest } from './head-manifest.ts';
 import { chooseManifest, toArchitecture, type Reference } from './reference.ts';
-import { openWorkshop, type Registry, type Workshop, type WorkshopDeps } from './workshop.ts';
+import {
+  openPullWorkspace,
+  type Registry,
+  type PullWorkspace,
+  type PullWorkspaceDeps,
+} from './pull-workspace.ts';
 
 /** The flags in /proc/cpuinfo that x86-64-v2, v3 and v4 add. */
 const levelFlags = [
@@ -73,7 +78,7 @@ const packWords = [
   ],
 ];
 
-export function createRegistryFinder(deps: WorkshopDeps): FindInRegistry {
+export function createRegistryFinder(deps: PullWorkspaceDeps): FindInRegistry {
   const resolved: ResolvedTags = new Map();
   return async (desired, report, signal) => {
     report('reading the index');
@@ -93,7 +98,7 @@ const resolvedMax = 1_000;
 const headMs = 30_000;
 
 async function findManifest(
-  deps: WorkshopDeps,
+  deps: PullWorkspaceDeps,
   { registry, reference, architecture }: RegistryRequest,
   resolved: ResolvedTags,
   signal: AbortSignal,
@@ -107,8 +112,8 @@ async function findManifest(
     if ((await headManifest(registry, reference, deadline.signal).catch(() => undefined)) === known.digest)
       return known.manifest;
   }
-  await using workshop = await openWorkshop(deps, registry);
-  const raw = await workshop.skopeo(doing, 'inspect', ['--raw', `docker://${name}`], signal);
+  await using workspace = await openPullWorkspace(deps, registry);
+  const raw = await workspace.skopeo(doing, 'inspect', ['--raw', `docker://${name}`], signal);
   const cpuLevel = await readCpuLevel();
   const chosen = readWith(doing, raw, (document) => chooseManifest(document, architecture, cpuLevel));
   const digest = `sha256:${sha256Hex(raw)}`;
@@ -119,15 +124,15 @@ async function findManifest(
 
 /** Pulls by digest, because the tag may have moved since it was resolved. */
 async function* pull(
-  deps: WorkshopDeps,
+  deps: PullWorkspaceDeps,
   { registry, reference, manifest }: RegistryRequest & { readonly manifest: string },
   report: ReportProgress,
   signal: AbortSignal,
 ): AsyncGenerator<Buffer> {
   const name = `${reference.repository}${reference.version}`;
-  await using workshop = await openWorkshop(deps, registry);
-  const { directory, ids } = workshop;
-  await refuseForeignBlobs(workshop, `${reference.repository}@${manifest}`, signal);
+  await using workspace = await openPullWorkspace(deps, registry);
+  const { directory, ids } = workspace;
+  await refuseForeignBlobs(workspace, `${reference.repository}@${manifest}`, signal);
   const layout = 'oci:/disk/layout:image';
   // umoci supports neither zstd nor Docker's manifest format.
   const forms = [
@@ -138,8 +143,8 @@ async function* pull(
     '--retry-times=2',
   ];
   {
-    using _ = reportFetched(deps, workshop, report);
-    await workshop.skopeo(
+    using _ = reportFetched(deps, workspace, report);
+    await workspace.skopeo(
       `fetching ${name}`,
       'copy',
       [...forms, `docker://${reference.repository}@${manifest}`, layout],
@@ -147,7 +152,7 @@ async function* pull(
     );
   }
   report('unpacking it');
-  const described = await workshop.skopeo(
+  const described = await workspace.skopeo(
     `reading ${name}`,
     'inspect',
     ['--config', '--raw', layout],
@@ -157,7 +162,7 @@ async function* pull(
     describeImage(image, name, manifest),
   );
   const unpack = withIds(ids, ['sh', '-ec', unpackScript, 'unpack', directory, metadata]);
-  await workshop.run(`unpacking ${name}`, { ...unpack, input: { kind: 'text', text: config } }, signal);
+  await workspace.run(`unpacking ${name}`, { ...unpack, input: { kind: 'text', text: config } }, signal);
   report('packing it');
   const pack = withIds(ids, ['tar', `--directory=${directory}`, ...packWords]);
   yield* readCommand(deps.sessions, { ...pack, doing: `packing ${name}` }, signal);
@@ -167,10 +172,14 @@ async function* pull(
  * Behind a proxy, rejects an image whose layers name their own `urls`. The image's author chooses those, and a name that this
  * member cannot resolve goes unchecked to the proxy, which might reach a private host.
  */
-async function refuseForeignBlobs(workshop: Workshop, name: string, signal: AbortSignal): Promise<void> {
+async function refuseForeignBlobs(
+  workspace: PullWorkspace,
+  name: string,
+  signal: AbortSignal,
+): Promise<void> {
   if (findProxy(new URL('https://blobs.invalid')) === undefined) return;
   const doing = `reading ${name}`;
-  const raw = await workshop.skopeo(doing, 'inspect', ['--raw', `docker://${name}`], signal);
+  const raw = await workspace.skopeo(doing, 'inspect', ['--raw', `docker://${name}`], signal);
   if (hasUrls(raw))
     throw new HostError(
       'NotSupported',
@@ -216,8 +225,8 @@ function describeImage(image: unknown, name: string, manifest: string) {
 }
 
 function reportFetched(
-  { clock }: WorkshopDeps,
-  { countFetched }: Workshop,
+  { clock }: PullWorkspaceDeps,
+  { countFetched }: PullWorkspace,
   report: ReportProgress,
 ): Disposable {
   const over = new AbortController();

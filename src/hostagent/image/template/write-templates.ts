@@ -10,7 +10,7 @@ import { exportedAnnotation } from '../../../api/storage/snapshot-content.ts';
 import { createDeadline } from '../../../base/deadline.ts';
 import { isJsonObject } from '../../../base/json-object.ts';
 import { uidOf } from '../../agent-tools.ts';
-import type { DeviceTrouble } from '../../device/driver.ts';
+import type { DeviceProblem } from '../../device/driver.ts';
 import { DiskWriteError, openDisk, type ContainerDisk } from '../../instance/disk/open-disk.ts';
 import type { Uses, Watches } from '../../instance/instance-tools.ts';
 import type { Pass } from '../../instance/pass.ts';
@@ -37,7 +37,7 @@ export async function writeTemplates(
   { clock, driver, events, informers, templates }: TemplateDeps,
   { stored, hostName, disk: record }: Pass,
   signal: AbortSignal,
-): Promise<DeviceTrouble | undefined> {
+): Promise<DeviceProblem | undefined> {
   const {
     metadata: { namespace = defaultNamespace },
     spec,

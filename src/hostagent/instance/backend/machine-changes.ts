@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { machineDefaults } from '../../../api/instance/machines.ts';
 import type { DeviceSpec } from '../../device/driver.ts';
-import type { InstanceSpec } from '../driver.ts';
+import type { RuntimeSpec } from '../driver.ts';
 import { hasOnlyOtherMtu } from './other-mtu.ts';
 
 /** A VM's hotplug capacity: the total number of CPUs, and the memory that can be added to its boot memory. */
@@ -12,9 +12,9 @@ const memoryBlockBytes = 128 * 1024 ** 2;
 
 /** Returns the closest spec that a running VM can reach live, and descriptions of the changes that need a restart. */
 export function findReachable(
-  runsWith: InstanceSpec,
-  wanted: InstanceSpec,
-): { readonly spec: InstanceSpec; readonly waiting: readonly string[] } {
+  runsWith: RuntimeSpec,
+  wanted: RuntimeSpec,
+): { readonly spec: RuntimeSpec; readonly waiting: readonly string[] } {
   if (wanted.machine === undefined) return { spec: wanted, waiting: [] };
   const { cpuCount = machineDefaults.cpus, memoryBytes = machineDefaults.memoryBytes } = runsWith.limits;
   const { cpuCount: cpus = machineDefaults.cpus, memoryBytes: bytes = machineDefaults.memoryBytes } =
@@ -41,7 +41,7 @@ export function findReachable(
   const devices = [...kept.filter((device) => !isFixed(device)), ...runsWith.devices.filter(isFixed)];
   return {
     spec: { ...wanted, limits, devices },
-    waiting: Object.entries(waits).flatMap(([name, does]) => (does ? [name] : [])),
+    waiting: Object.entries(waits).flatMap(([name, lazyAction]) => (lazyAction ? [name] : [])),
   };
 }
 

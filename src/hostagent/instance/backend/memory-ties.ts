@@ -1,8 +1,8 @@
 import { HostError } from '../../exec/host-error.ts';
-import type { InstanceSpec } from '../driver.ts';
+import type { RuntimeSpec } from '../driver.ts';
 
 /** Describes the devices whose state is neither in the VM's memory nor in its volume. */
-export function listTies({ devices }: Pick<InstanceSpec, 'devices'>): readonly string[] {
+export function listTies({ devices }: Pick<RuntimeSpec, 'devices'>): readonly string[] {
   return devices.flatMap((device) => {
     if (device.type === 'drive') return [`the disk ${device.name}`];
     if (device.type === 'directory') return [`the shared directory at ${device.path}`];
@@ -12,7 +12,7 @@ export function listTies({ devices }: Pick<InstanceSpec, 'devices'>): readonly s
 }
 
 /** Throws if the VM has such devices, because a guest that resumed later or elsewhere would hold stale state about them. */
-export function refuseTies(spec: Pick<InstanceSpec, 'devices'>, doing: string): void {
+export function refuseTies(spec: Pick<RuntimeSpec, 'devices'>, doing: string): void {
   const ties = listTies(spec);
   if (ties.length > 0)
     throw new HostError(
@@ -22,7 +22,7 @@ export function refuseTies(spec: Pick<InstanceSpec, 'devices'>, doing: string): 
 }
 
 /** Drops `keepsMemory` if such devices exist. For stops that cannot be refused: forced, evacuation or host shutdown. */
-export function withoutTiedMemory(spec: InstanceSpec, runsWith = spec): InstanceSpec {
+export function withoutTiedMemory(spec: RuntimeSpec, runsWith = spec): RuntimeSpec {
   const { keepsMemory: _keeps, ...plain } = spec;
   return [spec, runsWith].flatMap(listTies).length === 0 ? spec : plain;
 }

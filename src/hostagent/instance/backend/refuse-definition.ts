@@ -1,8 +1,8 @@
 import { HostError } from '../../exec/host-error.ts';
-import type { InstanceSpec } from '../driver.ts';
+import type { RuntimeSpec } from '../driver.ts';
 
 /** Throws if a definition would overwrite that of another instance with the same name, or one with a newer epoch. */
-export function refuseDefinition(known: InstanceSpec, spec: InstanceSpec): void {
+export function refuseDefinition(known: RuntimeSpec, spec: RuntimeSpec): void {
   if (known.uid !== spec.uid) {
     throw new HostError(
       'InUse',

@@ -383,7 +383,12 @@ export function createInstanceDisks({
       return record !== undefined && record.isBeingMade !== true;
     },
 
-    async remove(volume, poolName, signal, { isForAll, isForsaken, isPurge } = { isForAll: false }) {
+    async remove(
+      volume,
+      poolName,
+      signal,
+      { isForAll, isUnusedByOtherMembers, isPurge } = { isForAll: false },
+    ) {
       const removal = { on: volume, doing: removing, wake: () => onEnd?.(volume) };
       // Check for a removal job first, because a volume disappears from its pool before all of its data is removed.
       if (jobs.find(removal) !== undefined) return 'UnderWay';
@@ -413,7 +418,7 @@ export function createInstanceDisks({
         using _ = isHeld ? ids?.hold(volume) : undefined;
         for (const { driver, pool, step } of work) {
           await driver.apply(pool, step, until).catch(async (error: unknown) => {
-            if (isForsaken !== true || !isHostError(error, 'InUse')) throw error;
+            if (isUnusedByOtherMembers !== true || !isHostError(error, 'InUse')) throw error;
             await driver.apply(pool, { action: 'attachVolume', name: volume, isTakeover: true }, until);
             await driver.apply(pool, step, until);
           });

@@ -138,7 +138,7 @@ export interface RemovalScope {
   /** Deletes the volume for the whole cluster. Otherwise a shared volume is only detached, because another member may own it. */
   readonly isForAll: boolean;
   /** The volume's current holder is no longer a member. */
-  readonly isForsaken?: boolean;
+  readonly isUnusedByOtherMembers?: boolean;
   /** Deletes the volume even if it is in the trash. Any other removal leaves such a volume alone. */
   readonly isPurge?: boolean;
 }

@@ -3,7 +3,7 @@ import { describeAwaitedBackup } from '../../../api/cluster/backup.ts';
 import { findCondition } from '../../../api/conditions.ts';
 import type { Image } from '../../../api/generated/image.ts';
 import type { Instance } from '../../../api/generated/instance.ts';
-import { claimedReason, describeClaim, findDiskRival } from '../../../api/instance/claim.ts';
+import { claimedReason, describeClaim, findConflictingDiskClaim } from '../../../api/instance/claim.ts';
 import { isHeld } from '../../../api/placement/evacuation.ts';
 import { formatKey } from '../../../api/resource.ts';
 import { findErasing } from '../../../api/storage/disk-requests.ts';
@@ -77,14 +77,15 @@ export async function prepareDisk(
   if (moving !== undefined) return { kind: 'preparing', progress: moving };
   // Do not replace the disk while another disruption has claimed the instance, unless an Operation has already waited for
   // that claim. The instance keeps running meanwhile, but does not start on its old disk.
-  const rival = findErasing(stored) === undefined ? findDiskRival(stored) : undefined;
+  const rival = findErasing(stored) === undefined ? findConflictingDiskClaim(stored) : undefined;
   if (
     rival !== undefined &&
     known !== undefined &&
     (isRebuildDue(stored, known) || findRestore(stored, known))
   )
     return { kind: 'blocked', reason: claimedReason, message: describeClaim(rival) };
-  const isUpdated = findDiskRival(stored) === undefined && (await isUpdateHere(deps, stored, known, parts));
+  const isUpdated =
+    findConflictingDiskClaim(stored) === undefined && (await isUpdateHere(deps, stored, known, parts));
   const stopping = isUpdated ? await shutDownForUpdate(deps, stored, hostName, parts, signal) : undefined;
   if (stopping !== undefined) return { kind: 'preparing', progress: stopping };
   if (known !== undefined && (isUpdated || isRebuildDue(stored, known))) {

@@ -4,9 +4,9 @@ import { countHostOomKills, countOomKills, readMemoryStall } from '../../cgroup/
 import { readKernelFile } from '../../exec/read-kernel-file.ts';
 import type { DiskSpace } from '../../../api/storage/disk-space.ts';
 import type { ReadSpace } from '../../storage/space-reader.ts';
-import type { InstanceDriver, InstanceObservation, InstanceSpec } from '../driver.ts';
+import type { InstanceDriver, InstanceObservation, RuntimeSpec } from '../driver.ts';
 import { listDiskPaths, selectSpaces } from '../usage/list-disk-paths.ts';
-import { type Trouble, listTroubles } from './list-troubles.ts';
+import { type Trouble, listHealthProblems } from './list-health-problems.ts';
 
 export interface HealthDeps {
   readonly clock: Clock;
@@ -20,7 +20,7 @@ export interface HealthDeps {
 
 interface Run {
   readonly pid: number;
-  spec: InstanceSpec;
+  spec: RuntimeSpec;
   cgroups?: readonly string[];
   /** The device number of the lxcfs that the container has mounted. */
   lxcfs?: string | undefined;
@@ -117,7 +117,7 @@ export class HealthMonitor {
       };
     }
     const before = run.troubles;
-    run.troubles = listTroubles(
+    run.troubles = listHealthProblems(
       {
         oomKills: clock.monotonicMs() - run.oom.atMs < oomShownMs ? run.oom.count : 0,
         stallPercent: readMemoryStall(run.cgroups)?.percent ?? 0,

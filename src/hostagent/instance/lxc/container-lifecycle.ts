@@ -5,7 +5,7 @@ import type { Clock } from '../../../base/clock.ts';
 import { HostError, hostErrorFrom } from '../../exec/host-error.ts';
 import { readBootId } from '../../exec/process-identity.ts';
 import { countIds, idsOfOwner, type IdMap } from '../../id-map.ts';
-import type { InstanceSpec } from '../driver.ts';
+import type { RuntimeSpec } from '../driver.ts';
 import { InputStore } from '../backend/input-store.ts';
 import { refuseDefinition } from '../backend/refuse-definition.ts';
 import { limitTogether } from '../../cgroup/host-share.ts';
@@ -35,7 +35,7 @@ export class ContainerLifecycle {
     this.#deps = deps;
   }
 
-  async define(spec: InstanceSpec): Promise<void> {
+  async define(spec: RuntimeSpec): Promise<void> {
     const state = await this.#deps.states.load(spec.name);
     if (state === undefined) {
       // A container whose state file is lost may be running. It is recorded like an interrupted start, so that
@@ -109,7 +109,7 @@ export class ContainerLifecycle {
 
   /** Reads the ID map from the owner of the volume's directory, and whether the files are stored with unshifted IDs. */
   async readIds(
-    { name, rootfs }: InstanceSpec,
+    { name, rootfs }: RuntimeSpec,
     signal: AbortSignal,
   ): Promise<{ readonly ids: IdMap; readonly isStoredAsInside: boolean }> {
     const owners = await this.#deps.tools
@@ -174,11 +174,11 @@ export class ContainerLifecycle {
   }
 }
 
-function linksOf(spec: InstanceSpec | undefined): readonly string[] {
+function linksOf(spec: RuntimeSpec | undefined): readonly string[] {
   return spec?.devices.filter(({ type }) => type === 'nic').map(({ id }) => id) ?? [];
 }
 
-function takeIds(ofDisk: IdMap, { name, idCount = ofDisk.count }: InstanceSpec): IdMap {
+function takeIds(ofDisk: IdMap, { name, idCount = ofDisk.count }: RuntimeSpec): IdMap {
   if (idCount <= ofDisk.count) return { ...ofDisk, count: idCount };
   throw new HostError(
     'NotSupported',

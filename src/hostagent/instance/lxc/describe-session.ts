@@ -3,12 +3,12 @@ import type { SessionCommand } from '../../exec/session.ts';
 import { describeFileWork } from '../backend/file-work.ts';
 import { InputStore } from '../backend/input-store.ts';
 import { usualEnvironment } from '../backend/usual-environment.ts';
-import type { FileWork, InstanceProgram, InstanceSpec } from '../driver.ts';
+import type { FileWork, InstanceProgram, RuntimeSpec } from '../driver.ts';
 
 /** Environment variables take precedence in this order: the caller's, the instance's, the application's. */
 export function describeSession(
   directory: string,
-  { name, environment, env, envFrom }: Pick<InstanceSpec, 'env' | 'envFrom' | 'environment' | 'name'>,
+  { name, environment, env, envFrom }: Pick<RuntimeSpec, 'env' | 'envFrom' | 'environment' | 'name'>,
   program: InstanceProgram,
   surroundings?: Pick<InstanceProgram, 'directory' | 'environment'>,
 ): SessionCommand {

@@ -1,7 +1,7 @@
 import { withheldCapabilities } from '../../../api/instance/capabilities.ts';
 import type { Attachments, NodeAttachment } from '../../device/driver.ts';
 import { HostError } from '../../exec/host-error.ts';
-import type { InstanceSpec } from '../driver.ts';
+import type { RuntimeSpec } from '../driver.ts';
 import type { IdMap } from '../../id-map.ts';
 import { payloadCgroup } from '../../cgroup/cgroup-places.ts';
 import { lentDirectory } from './application/network-script.ts';
@@ -39,7 +39,7 @@ export interface LxcPlaces {
 }
 
 /** Returns a container's complete configuration file. It refers to no other configuration except the seccomp profile. */
-export function buildLxcConfig(spec: InstanceSpec, host: InstanceHost, places: LxcPlaces): string {
+export function buildLxcConfig(spec: RuntimeSpec, host: InstanceHost, places: LxcPlaces): string {
   const entries: readonly (readonly [string, string])[] = [
     ['lxc.uts.name', spec.hostname],
     ...rootEntries(spec, places),
@@ -84,12 +84,12 @@ export function buildLxcConfig(spec: InstanceSpec, host: InstanceHost, places: L
 }
 
 /** The `raw.lxc` lines come last, so that they override the other entries. */
-export function formatRawLines({ rawLxc = [] }: Pick<InstanceSpec, 'rawLxc'>): string {
+export function formatRawLines({ rawLxc = [] }: Pick<RuntimeSpec, 'rawLxc'>): string {
   return rawLxc.map((line) => `${line}\n`).join('');
 }
 
 function rootEntries(
-  { rootfs }: InstanceSpec,
+  { rootfs }: RuntimeSpec,
   { remapped }: LxcPlaces,
 ): readonly (readonly [string, string])[] {
   if (remapped === undefined) return [['lxc.rootfs.path', `dir:${rootfs}`]];

@@ -13,7 +13,7 @@ import type {
   InstanceDriver,
   InstanceObservation,
   InstanceProgram,
-  InstanceSpec,
+  RuntimeSpec,
   InstanceStep,
   InstanceUsage,
   LogOptions,
@@ -220,8 +220,8 @@ class LxcDriver implements InstanceDriver {
     }
   }
 
-  whileStill(name: string, maxMs: number, work: () => Promise<void>): Promise<boolean> {
-    return this.#running.whileStill(name, maxMs, work);
+  whileQuiesced(name: string, maxMs: number, work: () => Promise<void>): Promise<boolean> {
+    return this.#running.whileQuiesced(name, maxMs, work);
   }
 
   async connect(name: string, port: number, signal: AbortSignal): Promise<Session | undefined> {
@@ -269,12 +269,12 @@ class LxcDriver implements InstanceDriver {
     return sessions.open(describeFiles(work, { container: { directory, name, user: 0, group: 0 } }), signal);
   };
 
-  async #findRunning(name: string, signal: AbortSignal): Promise<InstanceSpec> {
+  async #findRunning(name: string, signal: AbortSignal): Promise<RuntimeSpec> {
     return requireRunning(name, await this.observe(name, signal));
   }
 }
 
-function requireRunning(name: string, observed: InstanceObservation | undefined): InstanceSpec {
+function requireRunning(name: string, observed: InstanceObservation | undefined): RuntimeSpec {
   if (observed?.spec === undefined)
     throw new HostError('NotFound', `opening a session in ${name}: this member has no such instance`);
   if (observed.state === 'Running' && !observed.isFrozen) return observed.spec;

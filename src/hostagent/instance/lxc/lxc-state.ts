@@ -6,11 +6,11 @@ import { attachmentOf } from '../../device/nic.ts';
 import { hostErrorFrom } from '../../exec/host-error.ts';
 import type { ProcessIdentity } from '../../exec/process-identity.ts';
 import { writeFileAtomic } from '../../exec/write-file-atomic.ts';
-import type { InstanceLimits, InstanceProgram, InstanceSpec } from '../driver.ts';
+import type { InstanceLimits, InstanceProgram, RuntimeSpec } from '../driver.ts';
 
 /** Our own state of a container, besides liblxc's. Written before and after each start and stop. */
 export interface LxcState {
-  readonly spec: InstanceSpec;
+  readonly spec: RuntimeSpec;
   /** Set before liblxc starts the container. Without `init`, liblxc must be queried again. */
   readonly start?: LxcStart;
   /** The container's first process while it runs. */
@@ -26,7 +26,7 @@ export interface LxcStart {
   readonly atMs: number;
   readonly bootId: string;
   /** The effective definition: that of the start, plus later live changes. */
-  readonly spec: InstanceSpec;
+  readonly spec: RuntimeSpec;
   /** The limits that liblxc applies at each boot. Absent if an earlier release started the container. */
   readonly bootLimits?: InstanceLimits;
   readonly attachments: Attachments;
@@ -41,7 +41,7 @@ export interface LxcStart {
 const fileName = 'state.json';
 
 /** The format of releases that supported no devices other than NICs. */
-interface EarlierSpec extends Omit<InstanceSpec, 'devices'> {
+interface EarlierSpec extends Omit<RuntimeSpec, 'devices'> {
   readonly nics: readonly {
     readonly hostName: string;
     readonly name: string;
@@ -75,7 +75,7 @@ function parseState(value: unknown): LxcState | undefined {
 }
 
 /** Derives the attachments of a running container that has none recorded. Only NICs can be derived from the definition. */
-export function attachmentsOf({ devices }: InstanceSpec): Attachments {
+export function attachmentsOf({ devices }: RuntimeSpec): Attachments {
   const nics = devices.filter((device) => device.type === 'nic');
   return Object.fromEntries(nics.map((nic) => [nic.id, [attachmentOf(nic)]]));
 }
@@ -86,14 +86,14 @@ export async function writeLxcState(directory: string, state: LxcState): Promise
 }
 
 /** Parses a stored definition, including one from an earlier release. Returns undefined if the value is not a definition. */
-export function readSpec(value: unknown): InstanceSpec | undefined {
-  const spec = value as Partial<EarlierSpec & InstanceSpec> | null | undefined;
+export function readSpec(value: unknown): RuntimeSpec | undefined {
+  const spec = value as Partial<EarlierSpec & RuntimeSpec> | null | undefined;
   if (typeof spec?.uid !== 'string' || typeof spec.name !== 'string') return undefined;
-  if (Array.isArray(spec.devices)) return value as InstanceSpec;
+  if (Array.isArray(spec.devices)) return value as RuntimeSpec;
   return Array.isArray(spec.nics) ? convert(value as EarlierSpec) : undefined;
 }
 
-function convert({ nics, ...spec }: EarlierSpec): InstanceSpec {
+function convert({ nics, ...spec }: EarlierSpec): RuntimeSpec {
   const devices = nics.map(({ hostName, ...nic }) => ({ type: 'nic', id: hostName, ...nic }) as const);
   return { ...spec, devices };
 }

@@ -12,7 +12,7 @@ import { HostError } from '../../exec/host-error.ts';
 import { writeFileAtomic } from '../../exec/write-file-atomic.ts';
 import { seedDirectory } from '../backend/build-cloud-seed.ts';
 import { InputStore, withSeedInputs } from '../backend/input-store.ts';
-import type { CloudSeed, InstanceSpec, InstanceStep, KernelSpec } from '../driver.ts';
+import type { CloudSeed, RuntimeSpec, InstanceStep, KernelSpec } from '../driver.ts';
 import type { InstanceHost } from '../instance-host.ts';
 import type { Confinement } from './apparmor/confinement.ts';
 import { restrictsMounts } from './apparmor/profiles.ts';
@@ -47,7 +47,7 @@ export type StartStep = Extract<InstanceStep, { action: 'start' }>;
 /** Writes everything that liblxc needs to boot a container: its configuration, its boot script, and the files mounted in it. */
 export async function prepareBoot(
   { commands, host, cgroup, running, confinement, lxcfsDirectory, ...deps }: PrepareBootDeps,
-  spec: InstanceSpec,
+  spec: RuntimeSpec,
   { attachments, cloudSeed, ids, isStoredAsInside }: Pick<LxcPlaces, 'ids' | 'isStoredAsInside'> & StartStep,
   signal: AbortSignal,
 ): Promise<Pick<LxcStart, 'attachments' | 'surroundings'>> {
@@ -106,7 +106,7 @@ interface BootFiles extends Pick<LxcPlaces, 'attachments' | 'ids'> {
 /** Writes the files that can have values of Secrets, on the tmpfs if the container has inputs, and returns their mounts. */
 async function writeBootFiles(
   directory: string,
-  spec: InstanceSpec,
+  spec: RuntimeSpec,
   { attachments, ids, launch, seed: given }: BootFiles,
 ): Promise<Attachments> {
   const root = findRootId(ids, spec.hostIds);

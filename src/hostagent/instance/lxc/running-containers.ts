@@ -8,7 +8,7 @@ import { writeFileAtomic } from '../../exec/write-file-atomic.ts';
 import { enterSettings, setFrozen, thawBelow } from '../../cgroup/cgroup-files.ts';
 import { locateCgroup, payloadCgroup } from '../../cgroup/cgroup-places.ts';
 import { portUndoCommand } from '../../network/port-script.ts';
-import type { InstanceSpec, InstanceRun } from '../driver.ts';
+import type { RuntimeSpec, InstanceRun } from '../driver.ts';
 import { hasOnlyOtherMtu } from '../backend/other-mtu.ts';
 import { listDefaultDevices } from './default-devices.ts';
 import { findEndedProxies } from './ended-proxies.ts';
@@ -23,7 +23,7 @@ import { complaintsFile, type LxcTools } from './lxc-tools.ts';
 import type { MemberCgroup } from '../../cgroup/member-cgroup.ts';
 import { listMountPoints } from './nested-attachments.ts';
 import { buildBootScript, listMtuCommands, type PlugPlaces } from './plug-devices.ts';
-import { StillMoments } from './still-moments.ts';
+import { TemporaryFreezes } from './temporary-freezes.ts';
 
 export interface RunningContainersDeps {
   readonly commands: CommandRunner;
@@ -42,11 +42,11 @@ export const bootScriptFile = 'plug-devices';
 /** Applies live changes to running containers. Each change is recorded last, so that an interrupted one is repeated. */
 export class RunningContainers {
   readonly #deps: RunningContainersDeps;
-  readonly #still: StillMoments;
+  readonly #still: TemporaryFreezes;
 
   constructor(deps: RunningContainersDeps) {
     this.#deps = deps;
-    this.#still = new StillMoments(deps.clock);
+    this.#still = new TemporaryFreezes(deps.clock);
   }
 
   async update(name: string, signal: AbortSignal): Promise<void> {
@@ -120,7 +120,7 @@ export class RunningContainers {
   }
 
   /** Returns the effective spec, without the devices whose helper process has exited. */
-  async readSpec(name: string, { attachments, spec }: LxcStart): Promise<InstanceSpec> {
+  async readSpec(name: string, { attachments, spec }: LxcStart): Promise<RuntimeSpec> {
     const ended = await findEndedProxies(attachments, join(this.#deps.directory, name));
     if (ended.length === 0) return spec;
     return { ...spec, devices: spec.devices.filter((device) => ended.every(({ id }) => id !== device.id)) };
@@ -142,7 +142,7 @@ export class RunningContainers {
     await thawBelow(this.#deps.commands, await this.listCgroups(name), signal).catch(() => undefined);
   }
 
-  async whileStill(name: string, maxMs: number, work: () => Promise<void>): Promise<boolean> {
+  async whileQuiesced(name: string, maxMs: number, work: () => Promise<void>): Promise<boolean> {
     if (await this.#isUp(name)) return this.#still.keep(name, await this.listCgroups(name), maxMs, work);
     await work();
     return true;

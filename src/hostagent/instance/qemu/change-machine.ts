@@ -3,7 +3,7 @@ import { mebibyte } from '../../../base/sizes.ts';
 import { HostError, isHostError } from '../../exec/host-error.ts';
 import { roundRawBytes } from '../../storage/raw/raw-device.ts';
 import { hotplugLimits } from '../backend/machine-changes.ts';
-import type { DiskRate, InstanceLimits, InstanceSpec } from '../driver.ts';
+import type { DiskRate, InstanceLimits, RuntimeSpec } from '../driver.ts';
 import { sizeOf } from './machine-shape.ts';
 import type { Monitor } from './monitor.ts';
 import { describeBackend } from './hardware/memory.ts';
@@ -11,7 +11,7 @@ import { describeBackend } from './hardware/memory.ts';
 /** Grows the disk, CPUs and memory. Each step queries QEMU first, so an interrupted change can simply be repeated. */
 export async function growMachine(
   monitor: Monitor,
-  { limits, machine }: InstanceSpec,
+  { limits, machine }: RuntimeSpec,
   signal: AbortSignal,
 ): Promise<void> {
   const { cpuCount, memoryMib } = sizeOf(limits);
@@ -70,7 +70,7 @@ async function addCpus(monitor: Monitor, count: number, signal: AbortSignal): Pr
 
 async function addMemory(
   monitor: Monitor,
-  machine: InstanceSpec['machine'],
+  machine: RuntimeSpec['machine'],
   bytes: number,
   signal: AbortSignal,
 ): Promise<void> {

@@ -1,5 +1,5 @@
 import { HostError } from '../../exec/host-error.ts';
-import type { InstanceSpec } from '../driver.ts';
+import type { RuntimeSpec } from '../driver.ts';
 import { chooseAddressBits, findTooFewBits, fitHotplugMib } from './cpu/address-bits.ts';
 import { describeCpu, nestingFlags, type Accelerator, type ExpandedCpu } from './cpu/cpu-model.ts';
 import { expandHostCpu, readAddressBits } from './cpu/read-host-cpu.ts';
@@ -7,12 +7,12 @@ import { readIommuBits } from './cpu/read-iommu-bits.ts';
 import { sizeOf } from './machine-shape.ts';
 import type { Platform } from './machine-state.ts';
 import type { MachineTools } from './machine-tools.ts';
-import { findMisfit, readFeatures, type Layout } from './migration/layout.ts';
+import { findIncompatibility, readFeatures, type Layout } from './migration/layout.ts';
 
 /** Returns the platform of a launch, and the value of `-cpu`. */
 export async function choosePlatform(
   tools: MachineTools,
-  spec: InstanceSpec,
+  spec: RuntimeSpec,
   resumed: Layout | undefined,
   signal: AbortSignal,
 ): Promise<{ readonly platform: Platform; readonly cpuOption: string }> {
@@ -41,7 +41,7 @@ export async function choosePlatform(
 }
 
 async function choosePlatformForBoot(
-  spec: InstanceSpec,
+  spec: RuntimeSpec,
   accelerator: Accelerator,
   own: ExpandedCpu | undefined,
 ): Promise<Platform> {
@@ -53,15 +53,15 @@ async function choosePlatformForBoot(
 }
 
 /** Returns why this member cannot resume from memory with this layout, or undefined if it can. */
-export async function findMisfitHere(
+export async function findLocalIncompatibility(
   tools: MachineTools,
   layout: Layout,
-  spec: InstanceSpec,
+  spec: RuntimeSpec,
   signal: AbortSignal,
 ): Promise<string | undefined> {
   const { accelerator, own } = await readOffer(tools, spec, layout, signal);
   const misfits = [
-    findMisfit(layout, spec, await readFeatures(accelerator), own),
+    findIncompatibility(layout, spec, await readFeatures(accelerator), own),
     findTooFewBits(layout, await readAddressBits(accelerator)),
   ];
   return misfits.filter((one) => one !== undefined).join('; ') || undefined;
@@ -69,7 +69,7 @@ export async function findMisfitHere(
 
 async function readOffer(
   tools: MachineTools,
-  { isNesting = false }: InstanceSpec,
+  { isNesting = false }: RuntimeSpec,
   resumed: Layout | undefined,
   signal: AbortSignal,
 ) {

@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { Jail } from '../../exec/jail.ts';
 import { idsOfOwner, type IdMap } from '../../id-map.ts';
-import type { InstanceSpec } from '../driver.ts';
+import type { RuntimeSpec } from '../driver.ts';
 import type { MachineTools } from './machine-tools.ts';
 
 /**
@@ -16,7 +16,7 @@ export function standInOf({ home }: Pick<MachineTools, 'home'>): string {
 /** Returns the directory in which the VM keeps its UEFI variables, its TPM state and its saved memory. */
 export async function findJail(
   tools: MachineTools,
-  { rootfs }: InstanceSpec,
+  { rootfs }: RuntimeSpec,
   signal: AbortSignal,
 ): Promise<Jail> {
   if (!existsSync(standInOf(tools))) return findVolumeJail(tools, rootfs, signal);

@@ -11,7 +11,7 @@ import { identifyProcess } from '../../exec/process-identity.ts';
 import { readText } from '../../exec/read-text.ts';
 import { refuseEndedLease } from '../../lease/lease-directory.ts';
 import { machineDiskFile } from '../../storage/content/unpack-disk.ts';
-import type { InstanceSpec } from '../driver.ts';
+import type { RuntimeSpec } from '../driver.ts';
 import { canUseVhost } from './can-use-vhost.ts';
 import { growMachine, throttleDisk } from './change-machine.ts';
 import { choosePlatform } from './choose-platform.ts';
@@ -157,7 +157,7 @@ export async function endMachine({ commands, home }: MachineTools, signal: Abort
 export async function writeAgentLoader(
   commands: CommandRunner,
   home: string,
-  spec: InstanceSpec,
+  spec: RuntimeSpec,
   signal: AbortSignal,
 ): Promise<readonly string[]> {
   if (!hasAgentLoader(spec)) return [];

@@ -2,12 +2,12 @@ import { machineDefaults, maxMachineNics } from '../../../api/instance/machines.
 import { mebibyte } from '../../../base/sizes.ts';
 import type { NicSpec } from '../../device/driver.ts';
 import { HostError } from '../../exec/host-error.ts';
-import type { InstanceLimits, InstanceSpec } from '../driver.ts';
+import type { InstanceLimits, RuntimeSpec } from '../driver.ts';
 
 /** The IDs of NICs by PCI slot. An empty string is a free slot. Guests name interfaces after the slot. */
 export type Slots = readonly string[];
 
-export function nicsOf({ devices }: Pick<InstanceSpec, 'devices'>): readonly NicSpec[] {
+export function nicsOf({ devices }: Pick<RuntimeSpec, 'devices'>): readonly NicSpec[] {
   return devices.filter((device) => device.type === 'nic');
 }
 

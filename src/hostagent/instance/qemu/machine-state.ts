@@ -4,13 +4,13 @@ import { parseJson } from '../../../base/json-object.ts';
 import { readBootId, type ProcessIdentity } from '../../exec/process-identity.ts';
 import { readText } from '../../exec/read-text.ts';
 import { writeFileAtomic } from '../../exec/write-file-atomic.ts';
-import type { InstanceSpec } from '../driver.ts';
+import type { RuntimeSpec } from '../driver.ts';
 import type { AddressWidth } from './cpu/address-bits.ts';
 import type { Accelerator, ExpandedCpu } from './cpu/cpu-model.ts';
 import type { Slots } from './machine-shape.ts';
 
 export interface MachineState {
-  readonly spec: InstanceSpec;
+  readonly spec: RuntimeSpec;
   readonly slots: Slots;
   /** Written while QEMU is still paused. An unrecorded QEMU has never run its guest, and may be killed. */
   readonly start?: MachineStart;
@@ -32,7 +32,7 @@ export interface MachineStart {
   /** The guest began in its firmware, and not from saved memory. Absent if an earlier release has started this QEMU. */
   readonly isBoot?: boolean;
   /** The effective definition: that of the start, plus later live changes. */
-  readonly spec: InstanceSpec;
+  readonly spec: RuntimeSpec;
   readonly process: ProcessIdentity;
   /** The cgroup of its processes in each hierarchy. */
   readonly cgroups: readonly string[];

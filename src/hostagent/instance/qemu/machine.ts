@@ -7,7 +7,7 @@ import { isAlive } from '../../exec/process-identity.ts';
 import type {
   InputValues,
   InstanceObservation,
-  InstanceSpec,
+  RuntimeSpec,
   InstanceStep,
   LiveSource,
   LiveTarget,
@@ -16,7 +16,7 @@ import { enterSettings } from '../../cgroup/cgroup-files.ts';
 import { InputStore } from '../backend/input-store.ts';
 import { findReachable } from '../backend/machine-changes.ts';
 import { refuseDefinition } from '../backend/refuse-definition.ts';
-import { diskStillMs } from '../backend/still-limit.ts';
+import { diskFreezeLimitMs } from '../backend/freeze-limit.ts';
 import { growMachine, readSize, throttleDisk } from './change-machine.ts';
 import { FirmwareWatch } from './firmware-watch.ts';
 import { GuestAgent } from './guest/guest-agent.ts';
@@ -199,7 +199,7 @@ export class Machine {
     await this.#changed;
     const run = await this.#requireRun('saving its memory');
     refuseTies(run.start.spec, 'saving its memory');
-    const isInTime = await this.pauses.whileStill(diskStillMs, async () => {
+    const isInTime = await this.pauses.whileQuiesced(diskFreezeLimitMs, async () => {
       await saveMemory(this.tools, run, signal);
       await work();
     });
@@ -248,7 +248,7 @@ export class Machine {
     await forgetMemory(this.tools, spec, signal);
   }
 
-  async #define(spec: InstanceSpec, signal: AbortSignal): Promise<void> {
+  async #define(spec: RuntimeSpec, signal: AbortSignal): Promise<void> {
     const state = await this.load();
     if (state !== undefined) refuseDefinition(state.spec, spec);
     // A running QEMU whose state file is lost is killed, because it would otherwise keep running untracked.
@@ -273,7 +273,7 @@ export class Machine {
     await this.pauses.setFrozen(false, signal);
   }
 
-  async #loadMemory(spec: InstanceSpec, signal: AbortSignal): Promise<Required<MachineState> | undefined> {
+  async #loadMemory(spec: RuntimeSpec, signal: AbortSignal): Promise<Required<MachineState> | undefined> {
     try {
       return await loadMemory(this.tools, spec, signal);
     } catch (cause) {

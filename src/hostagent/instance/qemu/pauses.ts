@@ -71,8 +71,8 @@ export class Pauses {
     return this.#inTurn(work);
   }
 
-  /** See `InstanceDriver.whileStill`. It also keeps a VM paused that is started during the work. */
-  async whileStill(maxMs: number, work: () => Promise<void>): Promise<boolean> {
+  /** See `InstanceDriver.whileQuiesced`. It also keeps a VM paused that is started during the work. */
+  async whileQuiesced(maxMs: number, work: () => Promise<void>): Promise<boolean> {
     const { signal } = new AbortController();
     let ended: Promise<void> | undefined;
     const end = (): Promise<void> => (ended ??= this.#inTurn(() => this.#endCopy(signal)));

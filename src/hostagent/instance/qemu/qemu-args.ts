@@ -1,5 +1,5 @@
 import { sha256Hex } from '../../../base/sha256-hex.ts';
-import type { InstanceSpec } from '../driver.ts';
+import type { RuntimeSpec } from '../driver.ts';
 import { chooseAddressBits } from './cpu/address-bits.ts';
 import { describeCpu, type Accelerator } from './cpu/cpu-model.ts';
 import { describeBoard } from './hardware/board.ts';
@@ -41,7 +41,7 @@ export interface LaunchSettings extends MemorySettings, RootDrive {
  * from a tenant.
  */
 export function describeLaunch(
-  spec: InstanceSpec,
+  spec: RuntimeSpec,
   slots: Slots,
   accelerator: Accelerator,
   settings: LaunchSettings = {},
@@ -79,7 +79,7 @@ export function describeLaunch(
   return { options, words };
 }
 
-function describeNics(spec: InstanceSpec, slots: Slots, taps: TapSettings): readonly string[] {
+function describeNics(spec: RuntimeSpec, slots: Slots, taps: TapSettings): readonly string[] {
   const length = countDescriptors(taps);
   return nicsOf(spec).flatMap((nic, index) => {
     const numbers = Array.from({ length }, (_, at) => descriptors.firstTap + index * length + at);

@@ -166,9 +166,9 @@ class QemuDriver implements MachineDriver {
     };
   }
 
-  async whileStill(name: string, maxMs: number, work: () => Promise<void>): Promise<boolean> {
+  async whileQuiesced(name: string, maxMs: number, work: () => Promise<void>): Promise<boolean> {
     const machine = this.#find(name);
-    const paused = (): Promise<boolean> => machine.pauses.whileStill(maxMs, work);
+    const paused = (): Promise<boolean> => machine.pauses.whileQuiesced(maxMs, work);
     if ((await machine.findRun()) === undefined || (await isAtRest(machine))) return paused();
     // qemu-guest-agent comes first, because it runs the guest's own hooks. Muster's agent skips frozen file systems.
     return machine.qemuAgent.whileFrozen(maxMs, () => machine.agent.whileFrozen(maxMs, paused));

@@ -8,7 +8,7 @@ import type {
   InstanceAddress,
   InstanceDriver,
   InstanceObservation,
-  InstanceSpec,
+  RuntimeSpec,
   InstanceStep,
   InstanceUsage,
 } from '../driver.ts';
@@ -51,7 +51,7 @@ export function createSimInstanceDriver(store: SimStore, clock: Clock): SimInsta
       if (instance === undefined) return undefined;
       return instance.running === undefined || instance.isFrozen === true ? 'Busy' : 'Ready';
     }),
-    async whileStill(_name, _mostMs, work) {
+    async whileQuiesced(_name, _mostMs, work) {
       await work();
       return true;
     },
@@ -146,7 +146,7 @@ async function remove(store: SimStore, name: string): Promise<void> {
   await store.change(({ instances }) => instances.delete(name));
 }
 
-async function define(store: SimStore, spec: InstanceSpec): Promise<void> {
+async function define(store: SimStore, spec: RuntimeSpec): Promise<void> {
   const known = store.host.instances.get(spec.name);
   if (known !== undefined) refuseDefinition(known.spec, spec);
   await store.change(({ instances }) => {

@@ -21,7 +21,7 @@ import type { StorageVolume } from '../../../api/generated/storage-volume.ts';
 import { parseBytes } from '../../../api/formats/quantity.ts';
 import { describeNoRootPool } from '../../../api/storage/describe-no-root-pool.ts';
 import { poolHas } from '../../../api/storage/driver-capabilities.ts';
-import type { DeviceSpec, DeviceTrouble, ResolvedDevice } from '../../device/driver.ts';
+import type { DeviceSpec, DeviceProblem, ResolvedDevice } from '../../device/driver.ts';
 import { resolveDisk } from '../../device/disk.ts';
 import { resolveCephfsVolume } from '../../device/cephfs-volume.ts';
 import { findVolumeMisuse, resolveVolume } from '../../device/volume.ts';
@@ -274,7 +274,7 @@ function resolveDevice(
   name: string,
   { type, disk, nic, pci, tpm, unixDevice }: InstanceDevice,
   world: InstanceWorld,
-): DeviceTrouble | ResolvedDevice | undefined {
+): DeviceProblem | ResolvedDevice | undefined {
   const id = deviceId(instance.metadata.uid ?? '', name);
   if (type === 'tpm') return resolveTpm(id, name, tpm);
   if (disk?.volume !== undefined)
@@ -294,7 +294,7 @@ function resolveVolumeDisk(
   { id, name, isMachine }: { readonly id: string; readonly name: string; readonly isMachine: boolean },
   disk: NonNullable<InstanceDevice['disk']>,
   world: InstanceWorld,
-): DeviceTrouble | ResolvedDevice {
+): DeviceProblem | ResolvedDevice {
   const volume = world.getVolume(disk.volume ?? '');
   const pool = volume && world.getPool(volume.spec.pool);
   const misuse = findVolumeMisuse(disk, volume, isMachine);

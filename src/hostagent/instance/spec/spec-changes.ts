@@ -2,7 +2,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { DeviceSpec } from '../../device/driver.ts';
 import { findReachable } from '../backend/machine-changes.ts';
 import { hasOnlyOtherMtu } from '../backend/other-mtu.ts';
-import type { InstanceSpec } from '../driver.ts';
+import type { RuntimeSpec } from '../driver.ts';
 import { normalizePath } from '../../../api/instance/device-paths.ts';
 
 /** When a change affects a running instance. `never`: the field does not affect how the instance runs. */
@@ -37,15 +37,15 @@ const effects = {
   intercepted: 'atNextStart',
   hasGuestSocket: 'atNextStart',
   guestData: 'never',
-} as const satisfies Record<keyof InstanceSpec, Effect>;
+} as const satisfies Record<keyof RuntimeSpec, Effect>;
 
 /** The fields that change while an instance runs. `test/host/hostagent/live-changes.test.ts` must have rows for each. */
 export type LiveField = {
-  [Field in keyof InstanceSpec]-?: (typeof effects)[Field] extends 'atOnce' ? Field : never;
-}[keyof InstanceSpec];
+  [Field in keyof RuntimeSpec]-?: (typeof effects)[Field] extends 'atOnce' ? Field : never;
+}[keyof RuntimeSpec];
 
 /** The user-facing names of fields, where they differ from the names here. */
-const apiNames: Partial<Record<keyof InstanceSpec, string>> = {
+const apiNames: Partial<Record<keyof RuntimeSpec, string>> = {
   machine: 'virtual hardware, Secure Boot, huge pages or boot order',
   fileDirectories: 'the paths of files',
   seedInputs: 'the references and SSH keys of cloudInit',
@@ -70,11 +70,10 @@ export interface SpecChanges {
 }
 
 /** Compares the effective spec with the defined one. A device with any change is unplugged and plugged in again. */
-export function findChanges(runsWith: InstanceSpec, defined: InstanceSpec): SpecChanges {
+export function findChanges(runsWith: RuntimeSpec, defined: RuntimeSpec): SpecChanges {
   const { spec: wanted, waiting } = findReachable(runsWith, defined);
-  const isChanged = (field: keyof InstanceSpec): boolean =>
-    !isDeepStrictEqual(runsWith[field], wanted[field]);
-  const fields = Object.keys(effects) as (keyof InstanceSpec)[]; // the type of `effects` has exactly these keys
+  const isChanged = (field: keyof RuntimeSpec): boolean => !isDeepStrictEqual(runsWith[field], wanted[field]);
+  const fields = Object.keys(effects) as (keyof RuntimeSpec)[]; // the type of `effects` has exactly these keys
   // In a VM, these apply only to exec, which always uses their current values.
   const isLive = (field: string): boolean =>
     wanted.machine !== undefined && ['env', 'envFrom'].includes(field);
@@ -121,7 +120,7 @@ function without(devices: readonly DeviceSpec[], others: readonly DeviceSpec[]):
 function findTakenPath(
   device: DeviceSpec,
   staying: readonly DeviceSpec[],
-  { fileDirectories = [] }: InstanceSpec,
+  { fileDirectories = [] }: RuntimeSpec,
 ): string | undefined {
   const path = findDiskPath(device);
   const taken = [...staying.map(findDiskPath), ...fileDirectories.map(normalizePath)];

@@ -5,7 +5,7 @@ import { findOwningSet } from '../../../api/instance/instance-set.ts';
 import { instanceSetLabel } from '../../../api/instance/set-marks.ts';
 import { isServing } from '../../../api/instance/is-ready.ts';
 import { defaultNamespace } from '../../../api/names.ts';
-import type { DeviceTrouble } from '../../device/driver.ts';
+import type { DeviceProblem } from '../../device/driver.ts';
 import type { Uses } from '../instance-tools.ts';
 
 /** Asks an instance's own member whether the instance runs. Returns false if the member does not respond within a few seconds. */
@@ -21,7 +21,7 @@ export async function findAwaitedDependency(
   deps: DependencyDeps,
   { metadata: { namespace = defaultNamespace }, spec }: Instance,
   signal: AbortSignal,
-): Promise<DeviceTrouble | undefined> {
+): Promise<DeviceProblem | undefined> {
   for (const name of spec.boot?.after ?? []) {
     const found = await findCandidates(deps, namespace, name, signal);
     if (found.some(hasCompleted)) continue;

@@ -33,7 +33,7 @@ export interface BootEntry {
 
 const recheckMs = 500;
 // An instance whose start is not even attempted within this time stops blocking the others.
-const patienceMs = 60_000;
+const timeoutMs = 60_000;
 
 /** Each namespace has its own order, because tenants choose priorities and delays, and must not delay other tenants. */
 export function createBootOrder(clock: Pick<Clock, 'monotonicMs'>, entries: readonly BootEntry[]): BootOrder {
@@ -70,12 +70,12 @@ function orderNamespace(clock: Pick<Clock, 'monotonicMs'>, entries: readonly Boo
       const own = waiting.get(uid);
       const nowMs = clock.monotonicMs();
       if (own === undefined) return 0;
-      // `patienceMs` counts from the first release.
+      // `timeoutMs` counts from the first release.
       if (last.isPaused)
         Object.assign(last, { progressMs: Math.max(last.progressMs, nowMs), isPaused: false });
       const isBefore = ({ priority }: { readonly priority: number }): boolean => priority > own.priority;
       const pauseMs = Math.max(0, ...pauses.filter(isBefore).map(({ untilMs }) => untilMs - nowMs));
-      const isPatient = nowMs - last.progressMs < patienceMs;
+      const isPatient = nowMs - last.progressMs < timeoutMs;
       return isPatient && [...waiting.values()].some(isBefore) ? Math.max(recheckMs, pauseMs) : pauseMs;
     },
     note(uid, hasStarted) {

@@ -5,16 +5,16 @@ import type { Instance } from '../../../api/generated/instance.ts';
 import { instances as resource } from '../../../api/generated/resources.ts';
 import { findOverwrite } from '../../../api/instance/claim.ts';
 import { heldReason, readReplicaState } from '../../../api/link/replica.ts';
-import { isHeldStill } from '../../../api/placement/move.ts';
+import { isHeldForHandover } from '../../../api/placement/move.ts';
 import { createDeadline } from '../../../base/deadline.ts';
-import type { DeviceTrouble } from '../../device/driver.ts';
+import type { DeviceProblem } from '../../device/driver.ts';
 import type { Guard } from '../../lease/guard.ts';
 import { mayRun } from '../../lease/run-leases.ts';
 import type { Uses } from '../instance-tools.ts';
-import type { FindHeirObstacle } from './heirs.ts';
+import type { FindFailoverBlocker } from './failover-check.ts';
 
 export type StartObstacleDeps = Uses<'clock' | 'clusterApi' | 'memberName'> & {
-  readonly findHeirObstacle: FindHeirObstacle;
+  readonly findHeirObstacle: FindFailoverBlocker;
   readonly guard: Pick<Guard, 'list' | 'nowMs'>;
 };
 
@@ -31,7 +31,7 @@ export async function findStartObstacle(
   stored: Instance,
   { isRestart }: { readonly isRestart: boolean },
   signal: AbortSignal,
-): Promise<DeviceTrouble | undefined> {
+): Promise<DeviceProblem | undefined> {
   const { name, namespace = 'default' } = stored.metadata;
   const answerMs = isRestart ? restartAnswerMs : startAnswerMs;
   using deadline = createDeadline(clock, answerMs, 'checking its placement', signal);
@@ -42,7 +42,7 @@ export async function findStartObstacle(
     if (isRestart && !signal.aborted) return [stored, undefined] as const;
     throw error;
   });
-  if (current === undefined || !isSamePlacement(stored, current, memberName) || isHeldStill(current)) {
+  if (current === undefined || !isSamePlacement(stored, current, memberName) || isHeldForHandover(current)) {
     return { reason: 'PlacementChanged', message: 'its placement has changed' };
   }
   const claim = findOverwrite(current);

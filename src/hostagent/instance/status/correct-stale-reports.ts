@@ -8,7 +8,7 @@ import { keyOf } from '../../../api/resource.ts';
 import { createDeadline } from '../../../base/deadline.ts';
 import { describeError } from '../../../base/describe-error.ts';
 import { orAborted } from '../../../base/or-aborted.ts';
-import { commitDraft, say, type AgentTools } from '../../agent-tools.ts';
+import { commitDraft, setAgentCondition, type AgentTools } from '../../agent-tools.ts';
 import type { InstanceDriver } from '../driver.ts';
 import { instanceHostName } from '../names.ts';
 import { shouldRun } from '../../../api/instance/should-run.ts';
@@ -90,6 +90,6 @@ function draftDown(stored: Instance, nowMs: number): Instance {
     reason: 'NotStarted',
     message: 'not running since its member restarted',
   };
-  for (const type of ['Running', 'Ready']) say(draft, status, type, down, nowMs);
+  for (const type of ['Running', 'Ready']) setAgentCondition(draft, status, type, down, nowMs);
   return draft;
 }

@@ -9,7 +9,7 @@ import { recheckStalledMs, servingCondition } from '../../../api/report-conditio
 import { isSameMessage } from '../../../api/shown-text.ts';
 import { awaitsStart, reportReplacement, dateReplacement } from '../../../api/storage/disk-requests.ts';
 import { describeError } from '../../../base/describe-error.ts';
-import { say } from '../../agent-tools.ts';
+import { setAgentCondition } from '../../agent-tools.ts';
 import type { DeviceDrivers } from '../../device/attach-device.ts';
 import type { NicDriver } from '../../device/nic-driver.ts';
 import { isHostError } from '../../exec/host-error.ts';
@@ -33,7 +33,7 @@ import {
   explainLifecycle,
   type InstanceFacts,
 } from './instance-status.ts';
-import { recordReadiness, reportTroubles } from './report-troubles.ts';
+import { recordReadiness, reportHealthProblems } from './report-health-problems.ts';
 import { describeServing, findRestartForNetwork } from './serving.ts';
 
 export type ReportStatusDeps = CommitReportDeps &
@@ -103,14 +103,20 @@ export async function reportStatus(
   dateReplacement(stored, status, deps.clock.now());
   status.awaitsDefinition =
     (facts.prepared.reason === 'Preparing' && pass.progress === undefined) || undefined;
-  say(draft, status, 'Prepared', facts.prepared, clock.now());
-  say(draft, status, 'Running', report.running, clock.now());
+  setAgentCondition(draft, status, 'Prepared', facts.prepared, clock.now());
+  setAgentCondition(draft, status, 'Running', report.running, clock.now());
   // `Serving` needs the feature level, because a member of an earlier release would leave it stale after the instance
   // moved there.
   if (hasLevel || findCondition(status, servingCondition) !== undefined)
-    say(draft, status, servingCondition, describeServing(stored, facts, report.running), clock.now());
-  say(draft, status, 'Ready', ready, clock.now());
-  reportTroubles(deps, pass, draft);
+    setAgentCondition(
+      draft,
+      status,
+      servingCondition,
+      describeServing(stored, facts, report.running),
+      clock.now(),
+    );
+  setAgentCondition(draft, status, 'Ready', ready, clock.now());
+  reportHealthProblems(deps, pass, draft);
   pass.stored = await commitReport(deps, stored, draft, signal);
   recordReadiness(deps, stored, pass.stored);
   recordStop(deps, stored, report.state);

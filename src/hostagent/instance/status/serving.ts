@@ -1,7 +1,7 @@
 import { findCondition, type ConditionText } from '../../../api/conditions.ts';
 import { formatTimestamp } from '../../../api/formats/timestamp.ts';
 import type { Instance } from '../../../api/generated/instance.ts';
-import { patienceMs, servingCondition } from '../../../api/report-condition.ts';
+import { stalledAfterMs, servingCondition } from '../../../api/report-condition.ts';
 import { findUnreachable } from './connectivity.ts';
 import { findUnserving, type InstanceFacts } from './instance-status.ts';
 
@@ -38,7 +38,7 @@ export function findRestartForNetwork(
 ): ConditionText | undefined {
   const before = findCondition(stored.status, servingCondition);
   const hasLasted =
-    before?.reason === cutOffReason && nowMs - Date.parse(before.lastTransitionTime) >= patienceMs;
+    before?.reason === cutOffReason && nowMs - Date.parse(before.lastTransitionTime) >= stalledAfterMs;
   const message =
     hasLasted && facts.prepared.reason === 'Prepared' ? findLostNetwork(stored, facts) : undefined;
   return message === undefined ? undefined : { status: 'True', reason: 'RestartNeeded', message };

@@ -7,7 +7,7 @@ import { listDiscards } from '../../../api/healing/strays.ts';
 import { evaluateCopy } from '../../move/evaluate-copy.ts';
 import { mayBeTwin } from '../../move/may-be-twin.ts';
 import { removeCopy } from '../../move/spare-disk.ts';
-import { isForsaken } from '../../storage/shared/find-orphans.ts';
+import { isUnusedByOtherMembers } from '../../storage/shared/find-orphans.ts';
 import type { InstanceObservation } from '../driver.ts';
 import type { RemovalScope } from '../disk/instance-disks.ts';
 import { restoreObject, type FoundRecord } from '../instance-records.ts';
@@ -190,7 +190,12 @@ async function remove(
       record === undefined || record === 'unreadable'
         ? await removeFromHost(
             deps,
-            { hostName, id, isForAll, isForsaken: isForAll && (await isForsaken(deps, id, signal)) },
+            {
+              hostName,
+              id,
+              isForAll,
+              isUnusedByOtherMembers: isForAll && (await isUnusedByOtherMembers(deps, id, signal)),
+            },
             signal,
           )
         : await removeCopy(deps, hostName, { ...record, isDeletedForAll: isForAll }, signal);

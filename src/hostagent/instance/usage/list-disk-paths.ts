@@ -1,10 +1,10 @@
 import { basename, dirname } from 'node:path';
 import type { DiskSpace } from '../../../api/storage/disk-space.ts';
 import { isVolumeId } from '../../volume/volume-id.ts';
-import type { InstanceSpec } from '../driver.ts';
+import type { RuntimeSpec } from '../driver.ts';
 
 /** Maps the mount points of an instance's root disk and writable volumes to their paths on the host. A VM's disks are opaque. */
-export function listDiskPaths(spec: InstanceSpec | undefined): ReadonlyMap<string, string> {
+export function listDiskPaths(spec: RuntimeSpec | undefined): ReadonlyMap<string, string> {
   if (spec === undefined) return new Map();
   const volumes = spec.devices.flatMap((device) =>
     device.type === 'directory' && device.isReadOnly !== true && isVolumeId(basename(dirname(device.base)))

@@ -10,7 +10,7 @@ import { listDirectory } from '../../exec/list-directory.ts';
 import { readText } from '../../exec/read-text.ts';
 import { linkLocalAddress } from '../../../base/net/eui64.ts';
 import type { NetworkHost, NetworkRef, NetworkSpec, RenderedText } from '../driver.ts';
-import { isAnothers, markOf } from '../network-mark.ts';
+import { isOwnedByOtherNetwork, markOf } from '../network-mark.ts';
 import { dropTable } from '../nft-table.ts';
 import { createPortGuard, type PortGuard } from '../port-guard.ts';
 import { buildBarredPort, buildOpenPort, buildPortRules } from '../port-rules.ts';
@@ -111,7 +111,8 @@ export class ParentNics {
   /** Returns false, and does nothing, while an instance still uses the NIC. */
   async remove(network: NetworkRef, id: string, signal: AbortSignal): Promise<boolean> {
     const script = portScriptOf(this.#deps.portsDirectory, id);
-    if (!(await isAnothers(script, network)) && !(await this.#clear(network, id, signal))) return false;
+    if (!(await isOwnedByOtherNetwork(script, network)) && !(await this.#clear(network, id, signal)))
+      return false;
     await rm(join(this.#directoryOf(network), id), { force: true });
     return true;
   }

@@ -7,15 +7,15 @@ import type { PoolFiles } from '../pool-files.ts';
 import {
   blankDisk,
   chooseFileSize,
-  describeGround,
+  describeBackingStore,
   growFile,
   growMs,
   identify,
-  lieOn,
+  classifyPoolSource,
   occupied,
   requireBlank,
   requireSpace,
-} from '../pool-ground.ts';
+} from '../backing-store.ts';
 
 /** Creates and mounts a pool's file system, whose UUID is the pool's uid. */
 export interface BtrfsDisks {
@@ -122,9 +122,9 @@ export function createBtrfsDisks(files: PoolFiles): BtrfsDisks {
 
   async function mount(pool: PoolRef, directory: string, signal: AbortSignal): Promise<void> {
     const { source } = pool;
-    if (lieOn(source) === 'disk')
+    if (classifyPoolSource(source) === 'disk')
       await script(mountDiskScript, [listUuids(pool), directory], signal, formatMs);
-    if (lieOn(source) === 'file' && (await isOurs(pool, signal))) {
+    if (classifyPoolSource(source) === 'file' && (await isOurs(pool, signal))) {
       // Discards would return the preallocated space to the underlying disk.
       const options = isPreallocated(pool) ? ',nodiscard' : '';
       await script(mountFileScript, [source, directory, options], signal, formatMs).catch(
@@ -177,9 +177,9 @@ export function createBtrfsDisks(files: PoolFiles): BtrfsDisks {
     mount,
 
     async make(pool, directory, sizeBytes, signal) {
-      const ground = lieOn(pool.source);
+      const ground = classifyPoolSource(pool.source);
       if (ground === 'folder') {
-        const type = await describeGround(files, pool.source, '%T', signal);
+        const type = await describeBackingStore(files, pool.source, '%T', signal);
         if (type !== 'btrfs') throw new HostError('NotSupported', describeNoBtrfs(pool, type));
         return;
       }
@@ -190,20 +190,20 @@ export function createBtrfsDisks(files: PoolFiles): BtrfsDisks {
     },
 
     async dropIfAborted(pool, directory, signal) {
-      if (lieOn(pool.source) !== 'file') return;
+      if (classifyPoolSource(pool.source) !== 'file') return;
       await requireSpace(files, pool, 0, signal);
       await script(dropScript, [directory], signal, formatMs);
     },
 
     async grow(pool, directory, sizeBytes, signal) {
-      if (lieOn(pool.source) !== 'file') return;
+      if (classifyPoolSource(pool.source) !== 'file') return;
       if (isPreallocated(pool)) await preallocateMore(pool, sizeBytes, signal);
       await growFile(files, pool, sizeBytes, signal);
       await files.run('btrfs', ['filesystem', 'resize', 'max', directory], signal, growMs);
     },
 
     async remove(pool, directory, signal) {
-      const ground = lieOn(pool.source);
+      const ground = classifyPoolSource(pool.source);
       if (ground === 'folder') return;
       const isDisk = ground === 'disk';
       if (!isDisk) await files.run('rm', ['-f', '--', draftOf(pool)], signal);

@@ -9,7 +9,7 @@ import { sendTree } from '../../transfer/send-tree.ts';
 import { waitForRelease } from '../release-space.ts';
 import { createTreeDriver } from '../tree-driver.ts';
 import type { TreeDriverDeps, Trees } from '../content/trees.ts';
-import { lieOn } from '../pool-ground.ts';
+import { classifyPoolSource } from '../backing-store.ts';
 import { createBtrfsDisks } from './btrfs-disks.ts';
 import { createBtrfsStreams } from './btrfs-streams.ts';
 
@@ -59,7 +59,7 @@ export function createBtrfsDriver(deps: BtrfsDriverDeps): StorageDriver {
   const volumes = createTreeDriver(tools);
   const disks = createBtrfsDisks(files);
   const mounted = (pool: PoolRef): PoolRef =>
-    lieOn(pool.source) === 'folder' ? pool : { ...pool, source: join(directory, pool.name) };
+    classifyPoolSource(pool.source) === 'folder' ? pool : { ...pool, source: join(directory, pool.name) };
   /**
    * Unmounts a pool whose file system the kernel has aborted. The pool is then missing, and the next reconcile mounts it again.
    */

@@ -80,7 +80,7 @@ async function vacateRole(
   if (holder === undefined) return;
   const hasEnded = holder.cookie === former?.cookie;
   const isOwn = hasEnded || holder.description === tools.pool.member;
-  if (!isOwn && !isTakeover && !(await isForsaken(tools, disk, holder, role)))
+  if (!isOwn && !isTakeover && !(await isUnusedByOtherMembers(tools, disk, holder, role)))
     throw describeHeld(tools, disk, holder);
   // Fence before breaking the lock: a client that connects afterwards carries the new blocklist to each OSD that it uses.
   for (const address of clientsOf(holder))
@@ -131,7 +131,12 @@ export async function releaseLock(
  * Whether the lock's clients are gone. This check is needed because no healing breaks the lock of a member that died while it
  * was reading a snapshot, or was the target of a live move.
  */
-async function isForsaken(tools: CephTools, disk: Disk, holder: Holder, role: LockRole): Promise<boolean> {
+async function isUnusedByOtherMembers(
+  tools: CephTools,
+  disk: Disk,
+  holder: Holder,
+  role: LockRole,
+): Promise<boolean> {
   if (role === 'holder' && subjectOf(disk.name) === disk.name) return false;
   return !(await listClients(tools, disk)).some((client) => clientsOf(holder).includes(client));
 }

@@ -12,7 +12,7 @@ export interface OwnedTree {
   readonly ids: IdMap;
   /** The on-disk owner of the container's root's files. */
   readonly storedAs: number;
-  /** The tree has a privileged container's files, so programs access it as the host's root: see `equip`. */
+  /** The tree has a privileged container's files, so programs access it as the host's root: see `addWritePrivileges`. */
   readonly isHostRoot?: true;
 }
 

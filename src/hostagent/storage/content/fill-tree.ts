@@ -11,7 +11,13 @@ import { flushFiles } from './copy-files.ts';
 import { readImageSubvolumes, recreateSubvolumes } from './subvolumes.ts';
 import { findEntry, lookInto, nameImage, nameSnapshot, withDraft } from './tree-entries.ts';
 import { giveTo, workerOf } from './tree-owners.ts';
-import { allowanceOf, exceedsUsual, usualAllowance, type Allowance, equip } from './tree-rights.ts';
+import {
+  allowanceOf,
+  exceedsUsual,
+  usualAllowance,
+  type Allowance,
+  addWritePrivileges,
+} from './tree-rights.ts';
 import type { TreeDriver } from './trees.ts';
 import { unpackImage } from './unpack-image.ts';
 import { findExcess, unpackWithinLimit } from './unpack-limit.ts';
@@ -111,7 +117,7 @@ async function unpack(
   if (subvolumes !== undefined && subvolumes.length > 0) {
     const tree = { ...target, owner: target.storedAs };
     const needs = await auditTree(deps.files, tree, signal);
-    await recreateSubvolumes(deps.sessions, equip(tree, needs, allowance), subvolumes, signal);
+    await recreateSubvolumes(deps.sessions, addWritePrivileges(tree, needs, allowance), subvolumes, signal);
   }
   await flushFiles(deps.files, directory, signal);
 }

@@ -33,13 +33,13 @@ export function rightsFor({ isPrivileged, highestId }: TreeNeeds): Rights {
 }
 
 /** Adds the privileges needed to read the tree. An unprivileged container's own IDs suffice for any file that it created. */
-export function equipReader(tree: OwnedTree, rights: Rights): OwnedTree {
+export function addReadPrivileges(tree: OwnedTree, rights: Rights): OwnedTree {
   if (rights === 'hostRoot' && tree.storedAs === 0) return { ...tree, isHostRoot: true };
   return rights === 'wide' && tree.owner === 0 ? widen(tree, maxIds) : tree;
 }
 
 /** Returns the tree with the least rights that can write such files to it. Throws `NotSupported` if they are not allowed. */
-export function equip(tree: OwnedTree, needs: TreeNeeds, allowance: Allowance): OwnedTree {
+export function addWritePrivileges(tree: OwnedTree, needs: TreeNeeds, allowance: Allowance): OwnedTree {
   if (!needs.isPrivileged && needs.highestId < allowance.idCount)
     return needs.highestId < tree.ids.count ? tree : widen(tree, allowance.idCount);
   if (allowance.isPrivileged) return { ...tree, isHostRoot: true };
@@ -51,7 +51,7 @@ export function equip(tree: OwnedTree, needs: TreeNeeds, allowance: Allowance): 
 }
 
 /** Adds all allowed privileges, for files that are not known in advance. Returns `tree` itself if it already has them. */
-export function equipFully(tree: OwnedTree, { idCount, isPrivileged }: Allowance): OwnedTree {
+export function addAllPrivileges(tree: OwnedTree, { idCount, isPrivileged }: Allowance): OwnedTree {
   if (isPrivileged) return { ...tree, isHostRoot: true };
   return idCount > tree.ids.count ? widen(tree, idCount) : tree;
 }

@@ -23,7 +23,7 @@ import {
   tarOptions,
 } from './extract-archive.ts';
 import { trackProgress } from './track-progress.ts';
-import { equipFully, type Allowance } from './tree-rights.ts';
+import { addAllPrivileges, type Allowance } from './tree-rights.ts';
 import { imageDiskFile, unpackDisk } from './unpack-disk.ts';
 
 const unpackTimeoutMs = 15 * 60_000;
@@ -122,7 +122,7 @@ async function unpackAgain(
 ): Promise<void> {
   const { compression, isBare = false, path } = image;
   const usual = { directory: dir, owner: storedAs, ids, storedAs };
-  const tree = equipFully(usual, allowance);
+  const tree = addAllPrivileges(usual, allowance);
   if (tree === usual && !loss.message.includes('File name too long')) throw loss;
   const removal = ['-mindepth', '1', '-maxdepth', '1', '-exec', diskProgram, 'remove', '{}', ';'];
   await files.run('find', [dir, ...removal], signal, unpackTimeoutMs);

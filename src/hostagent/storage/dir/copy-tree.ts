@@ -14,7 +14,7 @@ import { extractTree } from '../content/extract-archive.ts';
 import { archiveTree } from '../content/pack-tree.ts';
 import type { TreeNeeds } from '../content/tree-needs.ts';
 import { giveTo, readOwned, workerOf } from '../content/tree-owners.ts';
-import { allowanceOf, equip, equipReader, rightsFor } from '../content/tree-rights.ts';
+import { allowanceOf, addWritePrivileges, addReadPrivileges, rightsFor } from '../content/tree-rights.ts';
 import type { TreeDriverDeps } from '../content/trees.ts';
 import { diskProgram } from '../disk-program.ts';
 import type { Writers } from '../driver.ts';
@@ -80,7 +80,7 @@ async function survey(
   const from = await readOwned(deps, origin, signal);
   const needs = await auditTree(deps.files, from, signal);
   const draft = { directory, owner: own.base, storedAs: own.base, ids: workerOf(own, deps.idMap) };
-  return { from, needs, to: equip(draft, needs, allowanceOf(own, own.base === 0)) };
+  return { from, needs, to: addWritePrivileges(draft, needs, allowanceOf(own, own.base === 0)) };
 }
 
 async function copyAll(
@@ -93,7 +93,7 @@ async function copyAll(
   if (replaced === undefined || needs.needsArchive) await giveTo(files, own, directory, signal);
   else await files.run(diskProgram, ['reuse', from.directory, replaced, directory], signal, copyMs);
   if (needs.needsArchive) {
-    const source = equipReader(from, rightsFor(needs));
+    const source = addReadPrivileges(from, rightsFor(needs));
     await extractTree(sessions, to, (until) => archiveTree(sessions, source, until), signal);
     await copyState(commands, { from, to }, signal);
   } else await copyFiles(commands, { from, to }, signal);

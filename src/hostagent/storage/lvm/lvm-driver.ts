@@ -6,7 +6,7 @@ import { createBlockDriver } from '../block/block-driver.ts';
 import { RecentListings } from '../block/recent-listings.ts';
 import type { PoolRef, PoolUsage, StorageDriver } from '../driver.ts';
 import type { MountedTools } from '../mounted/pool-work.ts';
-import { growFile, lieOn } from '../pool-ground.ts';
+import { growFile, classifyPoolSource } from '../backing-store.ts';
 import { change, describeGroup, report, type Group } from './lvm-commands.ts';
 import { createPool, deletePool, openPool } from './lvm-pool.ts';
 import { poolTag, readDisks, readTag, readUsage, scratchTag, type Row } from './lvm-report.ts';
@@ -175,7 +175,7 @@ function withRecentListings(devices: BlockDevices, clock: Clock): BlockDevices {
 /** Each step checks the current state, so an interrupted attempt is resumed. Disks that an operator added are left alone. */
 async function growGroup(group: Group, sizeBytes: number): Promise<void> {
   const { files, isOwn, name, pool, signal, thinPool } = group;
-  if (!isOwn || lieOn(pool.source) !== 'file') return;
+  if (!isOwn || classifyPoolSource(pool.source) !== 'file') return;
   await growFile(files, pool, sizeBytes, signal);
   const { device } = await readOwnDisk(group);
   await change(group, 'pvresize', device);

@@ -1,6 +1,13 @@
 import { parseBytes } from '../../../api/formats/quantity.ts';
 import { HostError } from '../../exec/host-error.ts';
-import { blankDisk, chooseFileSize, identify, lieOn, occupied, requireBlank } from '../pool-ground.ts';
+import {
+  blankDisk,
+  chooseFileSize,
+  identify,
+  classifyPoolSource,
+  occupied,
+  requireBlank,
+} from '../backing-store.ts';
 import { change, report, type Group } from './lvm-commands.ts';
 import { madeTag, parseReport, poolTag, readTag } from './lvm-report.ts';
 
@@ -44,7 +51,7 @@ async function createGroup(group: Group, sizeBytes: number | undefined): Promise
   const isBegun = await isOurs(group);
   if (!isBegun) await prepareGround(group, sizeBytes);
   const { source } = group.pool;
-  const device = lieOn(source) === 'file' ? await script(group, attachScript, source) : source;
+  const device = classifyPoolSource(source) === 'file' ? await script(group, attachScript, source) : source;
   if (!isBegun) await change(group, 'pvcreate', '--norestorefile', '--uuid', group.uuid, device);
   if ((await report(group, 'vgs', 'vg_name')).length === 0)
     await change(group, 'vgcreate', group.name, device);
@@ -52,8 +59,8 @@ async function createGroup(group: Group, sizeBytes: number | undefined): Promise
 
 async function prepareGround(group: Group, sizeBytes: number | undefined): Promise<void> {
   const { files, pool, signal } = group;
-  if (lieOn(pool.source) === 'disk') return requireBlank(files, pool, signal);
-  if (lieOn(pool.source) === 'folder') {
+  if (classifyPoolSource(pool.source) === 'disk') return requireBlank(files, pool, signal);
+  if (classifyPoolSource(pool.source) === 'folder') {
     const advice = 'use a disk (/dev/...), a new loop file (....img), a volume group, or no source';
     throw new HostError(
       'NotSupported',
@@ -91,7 +98,7 @@ async function ensureThinPool(group: Group, thinPool: string): Promise<boolean> 
 /** Only a loop file needs attaching. LVM finds disks by itself. */
 export async function openPool(group: Group): Promise<void> {
   const { source } = group.pool;
-  if (group.isOwn && lieOn(source) === 'file' && (await isOurs(group)))
+  if (group.isOwn && classifyPoolSource(source) === 'file' && (await isOurs(group)))
     await script(group, attachScript, source);
 }
 
@@ -132,12 +139,15 @@ async function freeGround(group: Group): Promise<void> {
       'InUse',
       `deleting pool ${pool.name}: ${pool.source} belongs to volume group ${user} now`,
     );
-  if (lieOn(pool.source) === 'disk') await blankDisk(files, device, signal);
+  if (classifyPoolSource(pool.source) === 'disk') await blankDisk(files, device, signal);
   else if (await isOurs(group)) await script(group, removeFileScript, pool.source);
 }
 
 async function isOurs({ files, pool, signal, uuid }: Group): Promise<boolean> {
-  return lieOn(pool.source) !== 'folder' && (await identify(files, pool.source, signal)).get('UUID') === uuid;
+  return (
+    classifyPoolSource(pool.source) !== 'folder' &&
+    (await identify(files, pool.source, signal)).get('UUID') === uuid
+  );
 }
 
 async function script({ files, signal }: Group, text: string, ...args: readonly string[]): Promise<string> {

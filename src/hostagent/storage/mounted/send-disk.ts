@@ -16,7 +16,7 @@ import { packTree } from '../content/pack-tree.ts';
 import { nameSnapshot, parseSnapshot } from '../content/tree-entries.ts';
 import type { Rights } from '../content/tree-needs.ts';
 import { readOwned } from '../content/tree-owners.ts';
-import { equipReader, rightsFor } from '../content/tree-rights.ts';
+import { addReadPrivileges, rightsFor } from '../content/tree-rights.ts';
 import { machineDiskFile } from '../content/unpack-disk.ts';
 import type { Packing, Sending, SnapshotRef } from '../driver.ts';
 import { findRawDevice, ownerOfRawDisk } from '../raw/raw-device.ts';
@@ -57,7 +57,7 @@ export async function* packDisk(
   packing: Packing | undefined,
 ): AsyncGenerator<Buffer> {
   await using read = await borrow(work, nameSnapshot(snapshot));
-  const tree = equipReader(await readOwned(work, read.directory, work.signal), rights);
+  const tree = addReadPrivileges(await readOwned(work, read.directory, work.signal), rights);
   const device = await findRawDevice(join(read.directory, 'rootfs'));
   const files = await packTree(work.sessions, tree, work.signal, packing, device && machineDiskFile);
   if (device !== undefined) yield* packRawDisk(work.sessions, device, packing ?? 'gzip', work.signal);

@@ -5,7 +5,7 @@ import { HostError, isHostError } from '../../exec/host-error.ts';
 import { readText } from '../../exec/read-text.ts';
 import type { PoolUsage } from '../driver.ts';
 import { readMounts } from '../read-mounts.ts';
-import { probeMs, readComplaint, type NfsTools } from './nfs-tools.ts';
+import { probeMs, readErrorOutput, type NfsTools } from './nfs-tools.ts';
 
 const mountMs = 30_000;
 // Other members rename and delete disks, so no lookup may come from a cache.
@@ -35,7 +35,7 @@ export async function listEntries(tools: NfsTools): Promise<readonly string[] | 
   try {
     return (await tools.access(['run', 'ls', '-AU', '--', tools.root], probeMs)).split('\n');
   } catch (error) {
-    if (/^ls: .*: (No such file or directory|Stale file handle)$/m.test(readComplaint(error)))
+    if (/^ls: .*: (No such file or directory|Stale file handle)$/m.test(readErrorOutput(error)))
       return undefined;
     throw error;
   }
@@ -89,7 +89,7 @@ export async function unmountExport(tools: NfsTools): Promise<void> {
 
 export async function createRoot({ access, pool, root }: NfsTools): Promise<void> {
   await access(['run', 'mkdir', '-p', '-m', '700', '--', root]).catch((error: unknown) => {
-    if (!/Permission denied|Read-only file system|not permitted/.test(readComplaint(error))) throw error;
+    if (!/Permission denied|Read-only file system|not permitted/.test(readErrorOutput(error))) throw error;
     throw new HostError(
       'CommandFailed',
       `creating pool ${pool.name}: the server does not let this member write to ${pool.settings?.nfs?.path ?? ''}; export it read-write, and make it writable for the user to which root is mapped`,
@@ -107,7 +107,7 @@ async function findMount({ mountPoint }: NfsTools) {
 function isStale({ access, mountPoint }: NfsTools): Promise<boolean> {
   return access(['run', 'stat', '--cached=never', '--', mountPoint], probeMs).then(
     () => false,
-    (error: unknown) => readComplaint(error).includes('Stale file handle'),
+    (error: unknown) => readErrorOutput(error).includes('Stale file handle'),
   );
 }
 
@@ -118,7 +118,7 @@ function explainMount(source: string, error: unknown): never {
       'NotSupported',
       `mounting ${source}: this member has no NFS client; install nfs-common`,
     );
-  const said = readComplaint(error).replaceAll(/^mount\.nfs4?: /gm, '');
+  const said = readErrorOutput(error).replaceAll(/^mount\.nfs4?: /gm, '');
   const cause = error.code === 'Timeout' ? 'the server does not respond' : said;
   throw new HostError(
     'Unavailable',

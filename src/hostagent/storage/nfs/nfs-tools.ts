@@ -61,6 +61,6 @@ export function hasExitCode(error: unknown, code: keyof typeof exitCodes): boole
   return isHostError(error) && error.failed?.exitCode === exitCodes[code];
 }
 
-export function readComplaint(error: unknown): string {
+export function readErrorOutput(error: unknown): string {
   return isHostError(error) ? (error.failed?.stderrTail.trim() ?? '') : '';
 }

@@ -43,7 +43,7 @@ export async function findOrphans(
  * Whether no other member can be using this disk: all are online, and none reports it as a stray (an orphan). A custom volume
  * also counts as used while any orphaned instance of its namespace is running.
  */
-export async function isForsaken(
+export async function isUnusedByOtherMembers(
   { clusterApi, memberName }: Pick<AgentTools, 'clusterApi' | 'memberName'>,
   volume: string,
   signal: AbortSignal,

@@ -5,12 +5,12 @@ import { parseKey } from '../../../api/resource.ts';
 import { uidOf, type AgentTools } from '../../agent-tools.ts';
 import { hostNameOf, ownerOfVolume, parseInstanceHostName, volumeName } from '../../instance/names.ts';
 import { isVolumeId, keyOfVolumeId, volumeIdOf } from '../../volume/volume-id.ts';
-import { isForsaken } from './find-orphans.ts';
+import { isUnusedByOtherMembers } from './find-orphans.ts';
 
 type Deps = Pick<AgentTools, 'clock' | 'clusterApi' | 'memberName'>;
 
 /** How long a lock must persist before it may be stale. That is longer than the source of a move needs to release a disk. */
-const patienceMs = 60_000;
+const timeoutMs = 60_000;
 /** A failed attempt to lock is forgotten after this time, which is longer than the pause between two retries. */
 const forgetMs = 10 * 60_000;
 
@@ -26,7 +26,7 @@ export function createStaleLockCheck(deps: Deps): (volume: string, signal: Abort
     for (const [other, { lastMs }] of refusals) if (nowMs - lastMs > forgetMs) refusals.delete(other);
     const { firstMs = nowMs } = refusals.get(volume) ?? {};
     refusals.set(volume, { firstMs, lastMs: nowMs });
-    if (nowMs - firstMs < patienceMs || !(await isForsaken(deps, volume, signal))) return false;
+    if (nowMs - firstMs < timeoutMs || !(await isUnusedByOtherMembers(deps, volume, signal))) return false;
     const { status = {} } = (await findOwner(deps, volume, signal)) ?? {};
     // Keep the lock during a move, or if the volume lists a former member, which may still have unflushed writes.
     return status.member === deps.memberName && status.move === undefined && !('formerMembers' in status);

@@ -1,7 +1,7 @@
 import { parseBytes } from '../../../api/formats/quantity.ts';
 import { HostError } from '../../exec/host-error.ts';
 import type { PoolHealth, PoolRef, PoolUsage } from '../driver.ts';
-import { chooseFileSize, growFile, lieOn, occupied, requireBlank } from '../pool-ground.ts';
+import { chooseFileSize, growFile, classifyPoolSource, occupied, requireBlank } from '../backing-store.ts';
 import { listDatasets, markProperty } from './datasets.ts';
 import {
   ask,
@@ -71,7 +71,7 @@ async function createBelow(work: ZfsWork): Promise<void> {
 async function createZpool(work: ZfsWork, sizeBytes: number | undefined): Promise<void> {
   const { files, pool, signal } = work;
   const { name, source } = pool;
-  if (lieOn(source) === 'folder')
+  if (classifyPoolSource(source) === 'folder')
     throw new HostError(
       'NotSupported',
       `using ${source} for pool ${name}: use a disk (/dev/...), a new loop file (....img), a dataset, or no source`,
@@ -161,7 +161,7 @@ async function isThere(work: ZfsWork): Promise<boolean> {
 }
 
 function isInFile(pool: PoolRef): boolean {
-  return !isTakenOver(pool) && lieOn(pool.source) === 'file';
+  return !isTakenOver(pool) && classifyPoolSource(pool.source) === 'file';
 }
 
 /** The comment identifies a zpool before it is imported. ZFS allows 32 characters. */

@@ -20,7 +20,7 @@ import { showConfig, writeConfig } from '../../../lxd/views/config-view.ts';
 import { reviewMaintenance } from '../../../runtime/review-maintenance.ts';
 import type { Call, Route } from '../../call.ts';
 import { isSet, pathOf, replyWithList } from '../../collection.ts';
-import { diskPatienceMs } from '../../instances/follow.ts';
+import { diskTimeoutMs } from '../../instances/follow.ts';
 import { changeObject, getObject, listObjects, requireFreeName } from '../../objects.ts';
 import { LxdError, sync, type Reply } from '../../reply.ts';
 import { waitFor, waitUntil } from '../../../runtime/wait-for.ts';
@@ -200,7 +200,7 @@ async function changeState(call: Call): Promise<Reply> {
         report({ evacuation_progress: progress });
         return progress;
       };
-      await waitUntil(inner, members, changed, check, diskPatienceMs);
+      await waitUntil(inner, members, changed, check, diskTimeoutMs);
       if (isLeaving) await requireNoneLeft(inner, changed);
     },
   });

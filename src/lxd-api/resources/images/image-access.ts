@@ -2,7 +2,7 @@ import { findCondition, isTrue } from '../../../api/conditions.ts';
 import type { Image } from '../../../api/generated/image.ts';
 import { images } from '../../../api/generated/resources.ts';
 import type { Call } from '../../call.ts';
-import { diskPatienceMs } from '../../instances/follow.ts';
+import { diskTimeoutMs } from '../../instances/follow.ts';
 import { listObjects } from '../../objects.ts';
 import { LxdError } from '../../reply.ts';
 import { waitUntil } from '../../../runtime/wait-for.ts';
@@ -46,5 +46,5 @@ export function waitForImage(call: Call, image: Image, progress?: (text: string)
     if (reason === 'NotImported') progress?.(message);
     return message;
   };
-  return waitUntil(call, images, image, check, diskPatienceMs);
+  return waitUntil(call, images, image, check, diskTimeoutMs);
 }

@@ -7,7 +7,7 @@ import { isRefreshWanted } from '../../../api/image/image-source.ts';
 import { isSameSecret } from '../../../base/is-same-secret.ts';
 import { isTrusted, type Call, type LxdOperation, type Route } from '../../call.ts';
 import { pathOf, replyWithList, widenToAllProjects } from '../../collection.ts';
-import { diskPatienceMs } from '../../instances/follow.ts';
+import { diskTimeoutMs } from '../../instances/follow.ts';
 import { changeObject, listObjects } from '../../objects.ts';
 import { findBySecret } from '../../operation-routes.ts';
 import { LxdError, type Reply } from '../../reply.ts';
@@ -109,7 +109,7 @@ async function refresh(call: Call, image: Image): Promise<boolean> {
     images,
     asked,
     (seen) => !isRefreshWanted(seen) || 'the server has not answered',
-    diskPatienceMs,
+    diskTimeoutMs,
   );
   const { reason, message = '' } = findCondition(status, 'UpToDate') ?? {};
   if (reason === 'UpdateFailed') throw new LxdError(400, `Failed to refresh the image: ${message}`);

@@ -7,7 +7,7 @@ import { parseCloudPreseed } from '../../../../src/cli/cloud/preseed.ts';
 import type { CloudHost, Survey } from '../../../../src/cli/cloud/survey.ts';
 import { setupFromPreseed } from '../../../../src/cli/cloud/setup-from-preseed.ts';
 import type { CloudSetup } from '../../../../src/cli/cloud/setup.ts';
-import type { Asker } from '../../../../src/cli/init/asker.ts';
+import type { Prompter } from '../../../../src/cli/init/prompter.ts';
 import {
   buildCeph,
   buildCephDisk,
@@ -81,7 +81,7 @@ function evaluate(desired: CloudSetup, survey: Survey): string {
 }
 
 /** Takes the default where it is told nothing. */
-function answering(answers: Readonly<Record<string, string>>, asked: string[] = []): Asker {
+function answering(answers: Readonly<Record<string, string>>, asked: string[] = []): Prompter {
   const find = (question: string): string | undefined => {
     asked.push(question);
     return Object.entries(answers).find(([start]) => question.startsWith(start))?.[1];

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { encodeJoinToken } from '../../../../src/api/formats/join-token.ts';
-import type { Asker } from '../../../../src/cli/init/asker.ts';
+import type { Prompter } from '../../../../src/cli/init/prompter.ts';
 import { formatPreseed } from '../../../../src/cli/init/format-preseed.ts';
 import { interview, type JoinQuestion } from '../../../../src/cli/init/interview.ts';
 import type { JoinWays } from '../../../../src/cli/init/join-ways.ts';
@@ -39,7 +39,7 @@ function scriptedAsker(answers: Readonly<Record<string, string>>) {
   const told: string[] = [];
   const find = (question: string): string | undefined =>
     Object.entries(answers).find(([part]) => question.includes(part))?.[1];
-  const asker: Asker = {
+  const asker: Prompter = {
     async text(question, { byDefault = '', check } = {}) {
       const answer = find(question) ?? byDefault;
       const problem = await check?.(answer);

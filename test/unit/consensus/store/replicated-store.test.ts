@@ -13,7 +13,7 @@ import { put } from '../../../support/contracts/store-contract.ts';
 import { FakeClock } from '../../../support/fake-clock.ts';
 
 const never = new AbortController().signal;
-const leaderPatienceMs = 1_000;
+const leaderTimeoutMs = 1_000;
 const write = { conditions: [], operations: [put('/a', 'x')] };
 const committed: CommitResult = { kind: 'committed', revision: 1 };
 
@@ -25,7 +25,7 @@ class Bench {
     clock: this.clock,
     state: this.state,
     targets: this.targets,
-    leaderPatienceMs,
+    leaderTimeoutMs,
     leadership: createLeadershipView(this.targets),
     transactionIds: { next: () => 'mine' },
     readStatistics: () => {
@@ -85,7 +85,7 @@ describe('consensus/store/replicated-store', () => {
     await bench.lead(1, committed);
     bench.targets.set(undefined);
     await bench.commit();
-    await bench.clock.advance(leaderPatienceMs - 1);
+    await bench.clock.advance(leaderTimeoutMs - 1);
     assert.equal(bench.outcome, 'open');
     await bench.clock.advance(1);
     assert.equal(bench.outcome, 'NoQuorum');
@@ -93,7 +93,7 @@ describe('consensus/store/replicated-store', () => {
 
   it('says so sooner after its own start, and at once when it has said so', async () => {
     const bench = new Bench();
-    for (const waitMs of [(leaderPatienceMs * 2) / 3, leaderPatienceMs / 30]) {
+    for (const waitMs of [(leaderTimeoutMs * 2) / 3, leaderTimeoutMs / 30]) {
       bench.outcome = 'open';
       await bench.commit();
       await bench.clock.advance(Math.floor(waitMs));
@@ -138,7 +138,7 @@ describe('consensus/store/replicated-store', () => {
     await bench.commit();
     await bench.lead(4, committed);
     assert.deepEqual(bench.submitted, ['5:mine']);
-    await bench.clock.advance(leaderPatienceMs);
+    await bench.clock.advance(leaderTimeoutMs);
     assert.equal(bench.outcome, 'Unknown');
   });
 

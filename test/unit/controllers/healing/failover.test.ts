@@ -4,11 +4,11 @@ import { findCondition } from '../../../../src/api/conditions.ts';
 import type { ClusterLink } from '../../../../src/api/generated/cluster-link.ts';
 import type { FenceDevice } from '../../../../src/api/generated/fence-device.ts';
 import { clusterLinks } from '../../../../src/api/generated/resources.ts';
-import { failoverCondition, heirAnnotation, readEstate } from '../../../../src/api/link/failover.ts';
+import { failoverCondition, heirAnnotation, parseFailoverScope } from '../../../../src/api/link/failover.ts';
 import * as replica from '../../../../src/api/link/replica.ts';
 import { carryOutFailover } from '../../../../src/controllers/healing/take-over.ts';
-import { createHeirCheck } from '../../../../src/hostagent/instance/start/heirs.ts';
-import { reportStarts } from '../../../../src/membership/links/report-estate.ts';
+import { createFailoverCheck } from '../../../../src/hostagent/instance/start/failover-check.ts';
+import { reportStarts } from '../../../../src/membership/links/report-failover-scope.ts';
 import { evaluateFailover, type FailoverFacts } from '../../../../src/reconcilers/clusterlink/failover.ts';
 import { confirmed } from '../../../../src/reconcilers/healing/fence-device.ts';
 import { buildCondition, buildInstance, neverAborted, runStep } from '../../../support/build-objects.ts';
@@ -117,14 +117,20 @@ describe('failover: the verdict', () => {
   for (const [what, want, facts, link = buildLink()] of cases) {
     it(`is ${want} for ${what}`, () => {
       const verdict = evaluateFailover(link, { ...due, ...facts });
-      assert.deepEqual([verdict?.saying.reason, verdict?.takeover !== undefined], [want, want === 'Fencing']);
+      assert.deepEqual(
+        [verdict?.conditionText.reason, verdict?.takeover !== undefined],
+        [want, want === 'Fencing'],
+      );
     });
   }
 
   it('does not call old what has only not been replicated since the demotion', () => {
     const restored = buildInstance('web', { annotations: { [replica.replicatedAtAnnotation]: since } });
     const verdict = evaluateFailover(buildLink(), { ...due, instancesIn: () => [restored] });
-    assert.match(verdict?.saying.message ?? '', /shop\/web has not been replicated since .* a standby/);
+    assert.match(
+      verdict?.conditionText.message ?? '',
+      /shop\/web has not been replicated since .* a standby/,
+    );
   });
 });
 
@@ -249,7 +255,7 @@ describe('failover: a member of the leader', () => {
   ] as const;
   for (const [what, said, want] of cases) {
     it(what, async () => {
-      const check = createHeirCheck(() => Promise.resolve(said), 'n1', new FakeClock());
+      const check = createFailoverCheck(() => Promise.resolve(said), 'n1', new FakeClock());
       assert.match((await check(buildShop('leader'))) ?? '', want);
     });
   }
@@ -257,7 +263,7 @@ describe('failover: a member of the leader', () => {
   it('needs one yes, and then outlasts the heir', async () => {
     const [clock, answers] = [new FakeClock(), [undefined, estate]];
     const ask = () => Promise.resolve(answers.shift()).then((said) => said ?? assert.fail('cut'));
-    const check = createHeirCheck(ask, 'n1', clock);
+    const check = createFailoverCheck(ask, 'n1', clock);
     const seen = [];
     for (const ms of [0, 9_000, 1_000, 60_000]) {
       await clock.advance(ms);
@@ -268,6 +274,6 @@ describe('failover: a member of the leader', () => {
 
   it('is never left out of a list that is too long', () => {
     const members = Array.from({ length: 101 }, (_, index) => `n${index}`);
-    assert.deepEqual(readEstate({ ...estate, members }), { namespaces: [], members: [] });
+    assert.deepEqual(parseFailoverScope({ ...estate, members }), { namespaces: [], members: [] });
   });
 });

@@ -4,7 +4,7 @@ import { nicHwaddr } from '../../../../src/api/instance/device-names.ts';
 import type { LiveReport, LiveRequest } from '../../../../src/api/link/live-transfer.ts';
 import { describeError } from '../../../../src/base/describe-error.ts';
 import { moveLive } from '../../../../src/controllers/transfer/move-live.ts';
-import type { Passage } from '../../../../src/controllers/transfer/passage.ts';
+import type { TransferContext } from '../../../../src/controllers/transfer/transfer-context.ts';
 import { Side } from '../../../../src/controllers/transfer/side.ts';
 import { evaluateLive, withHwaddrs } from '../../../../src/reconcilers/transfer/live.ts';
 import { buildInstance, buildProfile, neverAborted } from '../../../support/build-objects.ts';
@@ -30,7 +30,7 @@ describe('controllers/transfer/move-live', () => {
     });
     const spec = { of: { kind: 'Instance', name: 'vm' }, to: 'rome', mode: 'Move', live: true };
     const status = { disks: [{ ...spec.of, uid: 'original' }] };
-    const next = await moveLive({ spec, status, run, source, target, nowMs: 0 } as Passage).catch(
+    const next = await moveLive({ spec, status, run, source, target, nowMs: 0 } as TransferContext).catch(
       describeError,
     ); // all that it reads
     const steps = deeds.flatMap((deed) => /"step":"(\w+)"/.exec(deed)?.[1] ?? []);

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import type { Instance } from '../../../../src/api/generated/instance.ts';
 import type { Network } from '../../../../src/api/generated/network.ts';
 import type { ResolvedNic } from '../../../../src/hostagent/device/driver.ts';
-import type { InstanceObservation, InstanceSpec } from '../../../../src/hostagent/instance/driver.ts';
+import type { InstanceObservation, RuntimeSpec } from '../../../../src/hostagent/instance/driver.ts';
 import {
   addressRecheckMs,
   reportInstance,
@@ -24,7 +24,7 @@ const nic: ResolvedNic = {
   spec: { type: 'nic', id: 'mv1', name: 'eth0', bridge: 'muster0', hwaddr: '00:16:3e:00:00:01' },
   host: { id: 'mv1', hwaddr: '00:16:3e:00:00:01', isUnfiltered: false },
 };
-const runsWith: InstanceSpec = {
+const runsWith: RuntimeSpec = {
   name: 'default_web',
   uid: 'u',
   epoch: 1,

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
-import type { InstanceObservation, InstanceSpec } from '../../../../src/hostagent/instance/driver.ts';
+import type { InstanceObservation, RuntimeSpec } from '../../../../src/hostagent/instance/driver.ts';
 import { planInstance, planRemoval, type InstancePlan } from '../../../../src/hostagent/instance/plan.ts';
 
 const nowMs = 1_000_000;
-const spec: InstanceSpec = {
+const spec: RuntimeSpec = {
   name: 'default_web',
   uid: 'u1',
   epoch: 1,
@@ -34,7 +34,7 @@ interface Case {
   readonly isRunning?: boolean;
   readonly isFrozen?: boolean;
   readonly startNotBeforeMs?: number;
-  readonly devices?: InstanceSpec['devices'];
+  readonly devices?: RuntimeSpec['devices'];
   readonly observed?: InstanceObservation;
   readonly want: InstancePlan;
 }

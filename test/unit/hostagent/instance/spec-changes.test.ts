@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { readSpec } from '../../../../src/hostagent/instance/lxc/lxc-state.ts';
-import type { InstanceSpec } from '../../../../src/hostagent/instance/driver.ts';
+import type { RuntimeSpec } from '../../../../src/hostagent/instance/driver.ts';
 import { findChanges } from '../../../../src/hostagent/instance/spec/spec-changes.ts';
 
 const nic = { name: 'eth0', bridge: 'muster0', hwaddr: '00:16:3e:01:02:03', mtu: 1_500 };
-const spec: InstanceSpec = {
+const spec: RuntimeSpec = {
   name: 'default_web',
   uid: 'u1',
   epoch: 1,
@@ -20,7 +20,7 @@ const nothing = { hasOtherLimits: false, unplugged: [], plugged: [], atNextStart
 describe('hostagent/instance/spec-changes', () => {
   const cases: readonly {
     readonly name: string;
-    readonly wanted: Partial<InstanceSpec>;
+    readonly wanted: Partial<RuntimeSpec>;
     readonly want: Partial<ReturnType<typeof findChanges>>;
   }[] = [
     { name: 'nothing in the same', wanted: {}, want: {} },
@@ -48,7 +48,7 @@ describe('hostagent/instance/spec-changes', () => {
   }
 
   it('finds that the MTU of a machine waits for its next start', () => {
-    const machine: InstanceSpec = { ...spec, machine: { hasSecureBoot: false } };
+    const machine: RuntimeSpec = { ...spec, machine: { hasSecureBoot: false } };
     const changes = findChanges(machine, { ...machine, devices: narrow });
     assert.deepEqual(changes, { ...nothing, atNextStart: ['the MTU'] });
   });
@@ -61,7 +61,7 @@ describe('hostagent/instance/spec-changes', () => {
   });
 
   it('finds nothing in what a later release has written down besides', () => {
-    const later: InstanceSpec & { readonly isLater: boolean } = { ...spec, isLater: true };
+    const later: RuntimeSpec & { readonly isLater: boolean } = { ...spec, isLater: true };
     assert.deepEqual(findChanges(later, spec), nothing);
   });
 });

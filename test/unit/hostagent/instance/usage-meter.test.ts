@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import type { InstanceSpec } from '../../../../src/hostagent/instance/driver.ts';
+import type { RuntimeSpec } from '../../../../src/hostagent/instance/driver.ts';
 import { UsageMeter } from '../../../../src/hostagent/instance/usage/usage-meter.ts';
 import { FakeClock } from '../../../support/fake-clock.ts';
 
@@ -8,8 +8,8 @@ const rest = { memoryBytes: 5, processCount: 1, disk: { readBytes: 0, writtenByt
 const space = { usedBytes: 1, availableBytes: 2, sizeBytes: 3 };
 const runsWith = {
   rootfs: '/pool/instances/web/rootfs',
-  devices: [] as InstanceSpec['devices'],
-} as InstanceSpec; // all that is read of it
+  devices: [] as RuntimeSpec['devices'],
+} as RuntimeSpec; // all that is read of it
 
 describe('hostagent/instance/usage-meter', () => {
   /** One instance that takes half a CPU since the clock stood at 0, one that is off, and one that cannot be read. */

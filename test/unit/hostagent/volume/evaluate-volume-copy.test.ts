@@ -1,6 +1,9 @@
 import assert from 'node:assert/strict';
 import { toCarried, type Move } from '../../../../src/api/placement/move.ts';
-import { isMereCopy, evaluateVolumeCopy } from '../../../../src/hostagent/volume/evaluate-volume-copy.ts';
+import {
+  isOnlyLocalCopy,
+  evaluateVolumeCopy,
+} from '../../../../src/hostagent/volume/evaluate-volume-copy.ts';
 import { buildCondition, buildVolume } from '../../../support/build-objects.ts';
 
 const own = { pool: 'local', isMade: true, epoch: 1 };
@@ -35,7 +38,7 @@ describe('hostagent/volume/evaluate-volume-copy', () => {
   });
 
   it('takes a copy for the volume only after its own hand-over', () => {
-    const found = [0, 1].map((epoch) => isMereCopy(brought, buildVolume('data', { epoch })));
+    const found = [0, 1].map((epoch) => isOnlyLocalCopy(brought, buildVolume('data', { epoch })));
     assert.deepEqual(found, [true, false]);
   });
 });

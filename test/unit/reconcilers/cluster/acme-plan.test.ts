@@ -62,7 +62,7 @@ describe('reconcilers/cluster/acme-plan', () => {
   for (const { name, want, ...given } of cases) {
     it(name, () => {
       const plan = planAcme({ ...world, ...given });
-      const said = plan.kind === 'off' ? [] : [plan.saying?.reason, plan.status.attempts];
+      const said = plan.kind === 'off' ? [] : [plan.conditionText?.reason, plan.status.attempts];
       assert.equal([plan.kind, ...said].filter(Boolean).join(' '), want);
     });
   }
@@ -86,9 +86,14 @@ describe('reconcilers/cluster/acme-plan', () => {
   ] as const) {
     it(`pauses ${wantDays} days where its own pause is one and the authority asks for ${askedDays}`, () => {
       const failure = { problem: 'too many', retryAfterMs: askedDays * dayMs };
-      const { status, saying } = reportFailure({ ...waiting, expiresAt: 'soon' }, failure, directoryURL, 0);
+      const { status, conditionText } = reportFailure(
+        { ...waiting, expiresAt: 'soon' },
+        failure,
+        directoryURL,
+        0,
+      );
       assert.deepEqual(
-        [status.nextAttemptAt, status.limitedBy, saying.reason],
+        [status.nextAttemptAt, status.limitedBy, conditionText.reason],
         [formatTimestamp(wantDays * dayMs), directoryURL, 'RateLimited'],
       );
     });

@@ -228,7 +228,7 @@ describe('reconcilers/instance/move', () => {
     assert.deepEqual([phase, live], ['Copying', undefined]);
   });
 
-  const sayings: readonly (readonly [string, InstanceStatus, RegExp])[] = [
+  const conditionTexts: readonly (readonly [string, InstanceStatus, RegExp])[] = [
     ['a', {}, /^settled$/],
     ['b', at('Copying'), /Moving: moving from member a to b/],
     ['off', {}, /MoveWaits: .*off is offline/],
@@ -245,7 +245,7 @@ describe('reconcilers/instance/move', () => {
     ],
     ['b', failed(now), /CannotMove: .*full; retrying/],
   ];
-  for (const [wanted, status, want] of sayings) {
+  for (const [wanted, status, want] of conditionTexts) {
     it(`says ${want.source}`, async () => {
       assert.match(await runStep(withMove({ run: () => settled }), build(wanted, status), deps), want);
     });

@@ -12,8 +12,8 @@ function build(createdDay: number, resolvedGeneration?: number): Instance {
   instance.metadata.creationTimestamp = `2026-01-0${createdDay}T00:00:00Z`;
   if (resolvedGeneration === undefined) return instance;
   const lastTransitionTime = '2026-01-01T00:00:00Z';
-  const saying = { status: 'True', reason: 'Resolved', message: '', lastTransitionTime } as const;
-  const conditions = [{ type: 'Resolved', ...saying, observedGeneration: resolvedGeneration }];
+  const conditionText = { status: 'True', reason: 'Resolved', message: '', lastTransitionTime } as const;
+  const conditions = [{ type: 'Resolved', ...conditionText, observedGeneration: resolvedGeneration }];
   instance.status = { member: 'a', conditions };
   return instance;
 }

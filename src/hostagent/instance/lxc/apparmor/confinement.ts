@@ -6,7 +6,7 @@ import { Turns } from '../../../../base/turns.ts';
 import type { CommandRunner } from '../../../exec/command.ts';
 import { hostErrorFrom } from '../../../exec/host-error.ts';
 import { writeFileAtomic } from '../../../exec/write-file-atomic.ts';
-import type { InstanceSpec } from '../../driver.ts';
+import type { RuntimeSpec } from '../../driver.ts';
 import { appArmorDirectory, type InstanceHost } from '../../instance-host.ts';
 import { buildProfile, type AppArmorProfile } from './profiles.ts';
 
@@ -30,7 +30,7 @@ export class Confinement {
   }
 
   /** Returns the label for the container's processes. */
-  async prepare(spec: InstanceSpec, signal: AbortSignal): Promise<string | undefined> {
+  async prepare(spec: RuntimeSpec, signal: AbortSignal): Promise<string | undefined> {
     const { appArmor } = this.#deps.host;
     if (appArmor === undefined) return undefined;
     const profile = buildProfile(spec, appArmor);

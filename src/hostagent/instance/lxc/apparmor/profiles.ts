@@ -1,5 +1,5 @@
 import { sha256Hex } from '../../../../base/sha256-hex.ts';
-import type { InstanceSpec } from '../../driver.ts';
+import type { RuntimeSpec } from '../../driver.ts';
 import type { AppArmorSupport } from '../../instance-host.ts';
 
 export interface AppArmorProfile {
@@ -15,13 +15,13 @@ export interface AppArmorProfile {
 export function restrictsMounts({
   isPrivileged,
   isNesting,
-}: Pick<InstanceSpec, 'isNesting' | 'isPrivileged'>): boolean {
+}: Pick<RuntimeSpec, 'isNesting' | 'isPrivileged'>): boolean {
   return isPrivileged === true && isNesting !== true;
 }
 
 /** All containers of a kind share one profile. liblxc's generated profiles contain the container's name, so each start compiled one. */
 export function buildProfile(
-  spec: Pick<InstanceSpec, 'isNesting' | 'isPrivileged'>,
+  spec: Pick<RuntimeSpec, 'isNesting' | 'isPrivileged'>,
   { hasVersion4 }: Pick<AppArmorSupport, 'hasVersion4'>,
 ): AppArmorProfile {
   const [kind, rules] = restrictsMounts(spec)

@@ -5,7 +5,7 @@ import type { Application } from '../../../../api/instance/application.ts';
 import { listDroppedCapabilities } from '../../../../api/instance/capabilities.ts';
 import { briefLine } from '../../../../base/plain-line.ts';
 import { HostError } from '../../../exec/host-error.ts';
-import type { InstanceSpec } from '../../driver.ts';
+import type { RuntimeSpec } from '../../driver.ts';
 
 /** The fully resolved settings for starting an application. */
 export interface Launch extends Pick<
@@ -31,7 +31,7 @@ const signals: ReadonlyMap<string, number> = new Map(Object.entries(constants.si
  */
 export function planLaunch(
   ofImage: Application | undefined,
-  spec: Pick<InstanceSpec, 'application' | 'environment' | 'hostname'>,
+  spec: Pick<RuntimeSpec, 'application' | 'environment' | 'hostname'>,
 ): Launch | undefined {
   if (ofImage === undefined && spec.application === undefined) return undefined;
   const [image, own] = [ofImage ?? {}, spec.application ?? {}];

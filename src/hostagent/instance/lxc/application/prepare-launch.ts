@@ -10,7 +10,7 @@ import { findReleaseRoot } from '../../../../base/release-root.ts';
 import type { Attachment, Attachments } from '../../../device/driver.ts';
 import type { CommandRunner } from '../../../exec/command.ts';
 import { HostError, isHostError } from '../../../exec/host-error.ts';
-import type { InstanceSpec } from '../../driver.ts';
+import type { RuntimeSpec } from '../../driver.ts';
 import { lentDirectory, networkScript } from './network-script.ts';
 import { formatOrders, planLaunch, type Launch } from './plan-launch.ts';
 
@@ -19,7 +19,7 @@ const launchProgram = join(findReleaseRoot(import.meta.url), 'build', 'muster-la
 /** Returns undefined for a container that boots an init. */
 export async function findLaunch(
   commands: CommandRunner,
-  spec: InstanceSpec,
+  spec: RuntimeSpec,
   signal: AbortSignal,
 ): Promise<Launch | undefined> {
   return planLaunch(await readApplication(commands, spec.rootfs, signal), spec);
@@ -52,7 +52,7 @@ async function readApplication(
 export async function prepareLaunch(
   directory: string,
   launch: Launch,
-  { application, devices, sysctl = {} }: InstanceSpec,
+  { application, devices, sysctl = {} }: RuntimeSpec,
   owner: number,
 ): Promise<Attachments> {
   const nics = devices.flatMap((device) => (device.type === 'nic' ? device.name : []));
@@ -96,7 +96,7 @@ function formatNameFiles({
   extraHosts = [],
   nameServers = [],
   searchDomains = [],
-}: InstanceSpec['application'] = {}): Record<string, string> {
+}: RuntimeSpec['application'] = {}): Record<string, string> {
   return {
     hosts: extraHosts.map(({ address, name }) => `${address} ${name}\n`).join(''),
     servers: nameServers.join(' '),

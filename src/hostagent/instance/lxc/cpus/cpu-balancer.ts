@@ -1,5 +1,5 @@
 import { pinCpus, readPinnedCpus } from '../../../cgroup/cgroup-files.ts';
-import type { InstanceLimits, InstanceSpec } from '../../driver.ts';
+import type { InstanceLimits, RuntimeSpec } from '../../driver.ts';
 import type { InstanceHost } from '../../instance-host.ts';
 import type { LxcStates } from '../lxc-states.ts';
 import { parseCpuList, planCpus, type CpuClaim } from './plan-cpus.ts';
@@ -31,7 +31,7 @@ export class CpuBalancer {
   }
 
   /** Chooses the CPUs of a container that is about to start, and counts them as used until the result is disposed of. */
-  async reserve({ name, limits }: InstanceSpec): Promise<Disposable & { readonly limits: InstanceLimits }> {
+  async reserve({ name, limits }: RuntimeSpec): Promise<Disposable & { readonly limits: InstanceLimits }> {
     const count = this.#countOf(limits);
     if (count === undefined) return { limits, [Symbol.dispose]: () => undefined };
     const running = (await this.#listRunning()).map((claim) => ({ ...claim, count: undefined }));

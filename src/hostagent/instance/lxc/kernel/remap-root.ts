@@ -5,7 +5,7 @@ import { quoteForShell } from '../../../../base/quote-for-shell.ts';
 import { HostError } from '../../../exec/host-error.ts';
 import { writeFileAtomic } from '../../../exec/write-file-atomic.ts';
 import type { IdMap } from '../../../id-map.ts';
-import type { InstanceSpec } from '../../driver.ts';
+import type { RuntimeSpec } from '../../driver.ts';
 import { complaintsFile } from '../lxc-tools.ts';
 import { plugProgram } from '../plug-devices.ts';
 import { findRootId, listIdRanges } from './container-ids.ts';
@@ -23,7 +23,7 @@ export interface RemappedRoot {
  */
 export async function prepareRemappedRoot(
   directory: string,
-  { name, rootfs, hostIds = [] }: InstanceSpec,
+  { name, rootfs, hostIds = [] }: RuntimeSpec,
   ids: IdMap,
 ): Promise<RemappedRoot> {
   if (hostIds.some(({ inside, count }) => inside + count > ids.count))

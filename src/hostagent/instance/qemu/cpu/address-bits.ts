@@ -1,6 +1,6 @@
 import { mebibyte } from '../../../../base/sizes.ts';
 import { hotplugLimits } from '../../backend/machine-changes.ts';
-import type { InstanceSpec } from '../../driver.ts';
+import type { RuntimeSpec } from '../../driver.ts';
 import { sizeOf } from '../machine-shape.ts';
 
 /** The width of a guest's physical addresses. Both fields are absent under emulation, where it is always 40 bits. */
@@ -30,7 +30,7 @@ function countFixedGib(memoryMib: number): number {
  * space, and hangs if those page tables do not fit into the guest's memory.
  */
 export function chooseAddressBits(
-  { devices, limits }: Pick<InstanceSpec, 'devices' | 'limits'>,
+  { devices, limits }: Pick<RuntimeSpec, 'devices' | 'limits'>,
   iommuBits = Infinity,
 ): number {
   const { memoryMib } = sizeOf(limits);

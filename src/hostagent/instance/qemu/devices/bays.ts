@@ -1,6 +1,6 @@
 import { maxSataDrives } from '../../../../api/instance/machines.ts';
 import type { DeviceSpec } from '../../../device/driver.ts';
-import type { InstanceSpec } from '../../driver.ts';
+import type { RuntimeSpec } from '../../driver.ts';
 import { assignSlots, type Slots } from '../machine-shape.ts';
 
 /** The positions of host devices in a VM: a SCSI target or a PCI port. */
@@ -15,7 +15,7 @@ export const usbController = 'usb';
 export function assignBays(
   before: Bays | undefined,
   devices: readonly DeviceSpec[],
-  machine?: InstanceSpec['machine'],
+  machine?: RuntimeSpec['machine'],
 ): Bays {
   const nodes = devices.filter((device) => device.type === 'node');
   const attached = devices.filter((device) => device.type === 'drive');
@@ -41,7 +41,7 @@ export function assignBays(
 }
 
 /** In a Windows VM, the first bays of `drives` are its SATA CD drives. */
-export function countSataBays(machine: InstanceSpec['machine']): number {
+export function countSataBays(machine: RuntimeSpec['machine']): number {
   return machine?.isWindows === true ? maxSataDrives : 0;
 }
 
@@ -50,7 +50,7 @@ export function portOf({ cards }: Bays, id: string): string {
 }
 
 /** The firmware tries the lowest index first. */
-export function bootIndexOf({ machine }: Pick<InstanceSpec, 'machine'>, id: string, slot = 0): number {
+export function bootIndexOf({ machine }: Pick<RuntimeSpec, 'machine'>, id: string, slot = 0): number {
   const order = machine?.bootOrder ?? ['root'];
   return order.includes(id) ? order.indexOf(id) : order.length + slot;
 }

@@ -5,11 +5,11 @@ import { quoteForShell } from '../../../../base/quote-for-shell.ts';
 import { sha256Hex } from '../../../../base/sha256-hex.ts';
 import type { DeviceSpec, DirectorySpec } from '../../../device/driver.ts';
 import { usualEnvironment } from '../../backend/usual-environment.ts';
-import type { InstanceSpec } from '../../driver.ts';
+import type { RuntimeSpec } from '../../driver.ts';
 import type { GuestAgent } from './guest-agent.ts';
 import { tagOfFiles, type GuestFiles } from './guest-files.ts';
 
-type MountedSpec = Pick<InstanceSpec, 'devices' | 'fileDirectories'>;
+type MountedSpec = Pick<RuntimeSpec, 'devices' | 'fileDirectories'>;
 
 const longestTag = 35;
 const scriptMs = 15_000;

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { findReleaseRoot } from '../../../../base/release-root.ts';
 import { sha256Hex } from '../../../../base/sha256-hex.ts';
 import type { CommandRunner } from '../../../exec/command.ts';
-import type { InstanceSpec } from '../../driver.ts';
+import type { RuntimeSpec } from '../../driver.ts';
 import { guestFiles } from '../hardware/fixed-devices.ts';
 import { buildCloudSeed } from '../../backend/build-cloud-seed.ts';
 import { InputStore, withSeedInputs } from '../../backend/input-store.ts';
@@ -48,7 +48,7 @@ umount "$drive" && rmdir "$drive"
 export async function writeConfigDrive(
   commands: CommandRunner,
   home: string,
-  spec: InstanceSpec,
+  spec: RuntimeSpec,
   signal: AbortSignal,
 ): Promise<string> {
   const store = new InputStore(home);
@@ -77,7 +77,7 @@ export async function writeConfigDrive(
 }
 
 /** The scripts that start the program `agent` in their directory, by file name. */
-export function describeAgentScripts({ devices }: InstanceSpec): Readonly<Record<string, string>> {
+export function describeAgentScripts({ devices }: RuntimeSpec): Readonly<Record<string, string>> {
   return { 'start-agent': startAgent, 'mount-folders': describeMounts(devices, 1) };
 }
 

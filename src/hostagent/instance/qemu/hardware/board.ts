@@ -1,6 +1,6 @@
 import { secureBootTemplate } from '../../../../api/instance/machines.ts';
 import { hotplugLimits } from '../../backend/machine-changes.ts';
-import type { InstanceSpec } from '../../driver.ts';
+import type { RuntimeSpec } from '../../driver.ts';
 import type { Accelerator } from '../cpu/cpu-model.ts';
 import { sizeOf } from '../machine-shape.ts';
 
@@ -39,13 +39,13 @@ interface Board {
 }
 
 /** Returns the UEFI firmware files. A VM with a BIOS does not use the UEFI variables. */
-export function firmwareOf({ machine }: InstanceSpec): (typeof firmware)[keyof typeof firmware] {
+export function firmwareOf({ machine }: RuntimeSpec): (typeof firmware)[keyof typeof firmware] {
   return machine?.hasSecureBoot === true ? firmware.secure : firmware.plain;
 }
 
 /** The chipset, the CPUs, the clock and the firmware. */
 export function describeBoard(
-  spec: InstanceSpec,
+  spec: RuntimeSpec,
   { accelerator, cpuOption, nowMs = 0 }: Board,
 ): readonly string[] {
   const { hasSecureBoot = false, isWindows = false } = spec.machine ?? {};
@@ -66,7 +66,7 @@ export function describeBoard(
 }
 
 /** UEFI has its own driver for the VGA adapter, and a BIOS needs the ROM. */
-export function describeVga({ machine }: InstanceSpec): string {
+export function describeVga({ machine }: RuntimeSpec): string {
   return `VGA,addr=1,romfile=${machine?.hasBios === true ? seabios.vga : ''},xres=800,yres=600`;
 }
 
@@ -75,7 +75,7 @@ function formatLocalTime(nowMs: number): string {
   return new Date(nowMs - new Date(nowMs).getTimezoneOffset() * 60_000).toISOString().slice(0, 19);
 }
 
-function describeUefi(spec: InstanceSpec): readonly string[] {
+function describeUefi(spec: RuntimeSpec): readonly string[] {
   const { code, variables } = firmwareOf(spec);
   return [
     ...['-drive', `if=pflash,format=raw,readonly=on,file=${code}`],

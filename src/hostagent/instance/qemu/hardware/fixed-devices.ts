@@ -1,5 +1,5 @@
 import { maxSataDrives } from '../../../../api/instance/machines.ts';
-import type { InstanceSpec } from '../../driver.ts';
+import type { RuntimeSpec } from '../../driver.ts';
 import { bayCounts, bootIndexOf } from '../devices/bays.ts';
 import { describeVga } from './board.ts';
 import { countQueues, hasAgentLoader, isVersion1 } from './version.ts';
@@ -25,7 +25,7 @@ export function describePorts(count: number): readonly string[] {
 }
 
 /** Returns the devices that every VM has. They use the drive `root` and the chardevs `agent` and `qga`. */
-export function describeFixedDevices(spec: InstanceSpec): readonly string[] {
+export function describeFixedDevices(spec: RuntimeSpec): readonly string[] {
   const named = hasAgentLoader(spec) ? loaderPorts : [];
   const root = `drive=root,serial=root,bootindex=${bootIndexOf(spec, 'root')}`;
   return [

@@ -1,6 +1,6 @@
 import { mebibyte } from '../../../../base/sizes.ts';
 import { hotplugLimits } from '../../backend/machine-changes.ts';
-import type { InstanceSpec } from '../../driver.ts';
+import type { RuntimeSpec } from '../../driver.ts';
 import type { Accelerator } from '../cpu/cpu-model.ts';
 import { sizeOf } from '../machine-shape.ts';
 
@@ -19,13 +19,13 @@ export function sizeMainMemory(mib: number, accelerator: Accelerator): number {
 }
 
 /** Describes a memory backend. It is shared memory, because virtiofsd needs that, and a directory can be attached at any time. */
-export function describeBackend(machine: InstanceSpec['machine'], id: string, size: number): object {
+export function describeBackend(machine: RuntimeSpec['machine'], id: string, size: number): object {
   const pages = machine?.hasHugePages === true ? { hugetlb: true } : {};
   return { 'qom-type': 'memory-backend-memfd', id, size, share: true, ...pages };
 }
 
 export function describeMemory(
-  spec: InstanceSpec,
+  spec: RuntimeSpec,
   { addedMib = [], hotplugMib = hotplugLimits.memoryBytes / mebibyte }: MemorySettings,
   accelerator: Accelerator,
 ): readonly string[] {

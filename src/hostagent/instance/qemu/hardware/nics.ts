@@ -1,5 +1,5 @@
 import type { NicSpec } from '../../../device/driver.ts';
-import type { InstanceSpec } from '../../driver.ts';
+import type { RuntimeSpec } from '../../driver.ts';
 import type { Slots } from '../machine-shape.ts';
 import { countQueues } from './version.ts';
 
@@ -13,7 +13,7 @@ export interface TapSettings {
 }
 
 export function describeNic(
-  spec: Pick<InstanceSpec, 'machine'>,
+  spec: Pick<RuntimeSpec, 'machine'>,
   { id, hwaddr, mtu }: NicSpec,
   slots: Slots,
 ): object {

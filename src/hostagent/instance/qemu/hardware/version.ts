@@ -1,6 +1,6 @@
-import type { InstanceSpec } from '../../driver.ts';
+import type { RuntimeSpec } from '../../driver.ts';
 
-type Versioned = Pick<InstanceSpec, 'machine'>;
+type Versioned = Pick<RuntimeSpec, 'machine'>;
 
 export function isVersion1({ machine }: Versioned): boolean {
   return machine?.version === undefined;

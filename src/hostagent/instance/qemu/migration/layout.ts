@@ -3,7 +3,7 @@ import { asObject, isJsonObject, parseJson } from '../../../../base/json-object.
 import { sha256Hex } from '../../../../base/sha256-hex.ts';
 import { mebibyte } from '../../../../base/sizes.ts';
 import { readText } from '../../../exec/read-text.ts';
-import type { InstanceSpec } from '../../driver.ts';
+import type { RuntimeSpec } from '../../driver.ts';
 import { hotplugLimits } from '../../backend/machine-changes.ts';
 import { readDiskBytes } from '../change-machine.ts';
 import { parseAddressWidth, type AddressWidth } from '../cpu/address-bits.ts';
@@ -82,7 +82,7 @@ export async function readFeatures(accelerator: Accelerator, cpuModel?: string):
   ];
 }
 
-export function digestHardware(spec: InstanceSpec): string {
+export function digestHardware(spec: RuntimeSpec): string {
   const nics = nicsOf(spec)
     .map(({ id, hwaddr, mtu = 0 }) => `${id} ${hwaddr} ${mtu}`)
     .toSorted();
@@ -100,9 +100,9 @@ export function digestHardware(spec: InstanceSpec): string {
 }
 
 /** Returns why memory with this layout cannot be resumed under this spec on a host with these features, or undefined. */
-export function findMisfit(
+export function findIncompatibility(
   layout: Layout,
-  spec: InstanceSpec,
+  spec: RuntimeSpec,
   features: readonly string[],
   own?: ExpandedCpu,
 ): string | undefined {

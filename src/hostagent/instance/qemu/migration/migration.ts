@@ -82,7 +82,7 @@ async function readLastError(home: string): Promise<string | undefined> {
 }
 
 /** Errors are ignored: QEMU closes the socket once it has everything, and reports incomplete data itself. */
-export async function pourMemory(memory: AsyncIterable<Buffer>, qemu: Writable): Promise<void> {
+export async function streamMemory(memory: AsyncIterable<Buffer>, qemu: Writable): Promise<void> {
   // Wrapped in a stream, because pipeline waits forever for a generator that ends after the socket has closed.
   await pipeline(Readable.from(memory), qemu).catch(() => undefined);
 }

@@ -5,9 +5,9 @@ import { HostError } from '../../../exec/host-error.ts';
 import { inJail } from '../../../exec/jail.ts';
 import { machineDiskFile } from '../../../storage/content/unpack-disk.ts';
 import { findRawDevice } from '../../../storage/raw/raw-device.ts';
-import type { InstanceSpec, LiveSource } from '../../driver.ts';
+import type { RuntimeSpec, LiveSource } from '../../driver.ts';
 import { ignoreRefusal, readDiskBytes } from '../change-machine.ts';
-import { findMisfitHere } from '../choose-platform.ts';
+import { findLocalIncompatibility } from '../choose-platform.ts';
 import { connectIn } from '../connect-in.ts';
 import { plugDrivesAt } from '../devices/member-devices.ts';
 import { findJail } from '../find-jail.ts';
@@ -28,7 +28,7 @@ const windowNode = 'root-window';
  */
 export async function receiveMachine(
   tools: MachineTools,
-  spec: InstanceSpec,
+  spec: RuntimeSpec,
   { open, report, foreignIds, isDiskShared = false }: LiveSource,
   parent: AbortSignal,
 ): Promise<Required<MachineState>> {
@@ -73,7 +73,7 @@ export async function receiveMachine(
 
 async function checkLayout(
   tools: MachineTools,
-  spec: InstanceSpec,
+  spec: RuntimeSpec,
   { first, foreignIds }: { readonly first: Frame | undefined; readonly foreignIds: LiveSource['foreignIds'] },
   signal: AbortSignal,
 ): Promise<Layout> {
@@ -81,7 +81,7 @@ async function checkLayout(
   // The source's device IDs may differ from ours. Translating them is safe, because the guest sees only a NIC's slot.
   const devices = spec.devices.map((one) => ({ ...one, id: foreignIds?.get(one.id) ?? one.id }));
   const ownIds = new Map([...(foreignIds ?? [])].map(([own, foreign]) => [foreign, own]));
-  const misfit = layout && (await findMisfitHere(tools, layout, { ...spec, devices }, signal));
+  const misfit = layout && (await findLocalIncompatibility(tools, layout, { ...spec, devices }, signal));
   if (layout !== undefined && misfit === undefined)
     return { ...layout, slots: layout.slots.map((id) => ownIds.get(id) ?? id) };
   const desired = foreignIds === undefined ? 'migration.stateful' : '--live';
@@ -95,7 +95,7 @@ async function checkLayout(
  * Throws unless the source and the target agree on whether the disk is shared, because the guest would otherwise continue on an
  * empty disk. Each side decides that from its own copy of the object.
  */
-async function requireSameDisk({ rootfs }: InstanceSpec, layout: Layout, isShared: boolean): Promise<void> {
+async function requireSameDisk({ rootfs }: RuntimeSpec, layout: Layout, isShared: boolean): Promise<void> {
   if (
     isShared !== (layout.isDiskShared === true) ||
     (isShared && (await findRawDevice(rootfs)) === undefined)

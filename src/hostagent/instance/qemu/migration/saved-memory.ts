@@ -4,14 +4,14 @@ import { HostError } from '../../../exec/host-error.ts';
 import { inJail } from '../../../exec/jail.ts';
 import { withRevert } from '../../../exec/revert.ts';
 import { feedCommand, readCommand } from '../../../exec/stream-command.ts';
-import type { InstanceSpec } from '../../driver.ts';
-import { findMisfitHere } from '../choose-platform.ts';
+import type { RuntimeSpec } from '../../driver.ts';
+import { findLocalIncompatibility } from '../choose-platform.ts';
 import { findJail } from '../find-jail.ts';
 import { launchMachine } from '../launch-machine.ts';
 import type { MachineState } from '../machine-state.ts';
 import type { MachineTools } from '../machine-tools.ts';
 import { digestHardware, parseLayout, readLayout, type Layout } from './layout.ts';
-import { awaitMigration, beginReceiving, beginSending, pourMemory } from './migration.ts';
+import { awaitMigration, beginReceiving, beginSending, streamMemory } from './migration.ts';
 
 // Saved memory is two files beside the disk, so that it is part of snapshots and moves. It matches that disk
 // only until the guest runs again, so "memory.json" is written last, and removed before the guest resumes.
@@ -40,7 +40,7 @@ export async function saveMemory(
  * Reactivates a QEMU that has sent its memory. Until it runs again, it has released its disk and cannot send. It
  * ends up paused.
  */
-export async function takeBack(tools: MachineTools, spec: InstanceSpec, signal: AbortSignal): Promise<void> {
+export async function takeBack(tools: MachineTools, spec: RuntimeSpec, signal: AbortSignal): Promise<void> {
   const { monitor } = tools;
   if ((await monitor.read('query-status', signal))['status'] !== 'postmigrate') return;
   await forgetMemory(tools, spec, signal);
@@ -77,7 +77,7 @@ async function writeMemory(
 
 export async function forgetMemory(
   tools: MachineTools,
-  spec: InstanceSpec,
+  spec: RuntimeSpec,
   signal: AbortSignal,
 ): Promise<void> {
   const script = '[ ! -e memory ] && [ ! -e memory.json ] || { rm -f memory.json memory && sync .; }';
@@ -89,12 +89,12 @@ export async function forgetMemory(
  */
 export async function loadMemory(
   tools: MachineTools,
-  spec: InstanceSpec,
+  spec: RuntimeSpec,
   parent: AbortSignal,
 ): Promise<Required<MachineState> | undefined> {
   const layout = await readSaved(tools, spec, parent);
   if (layout?.uid !== spec.uid) return undefined;
-  const misfit = await findMisfitHere(tools, layout, spec, parent);
+  const misfit = await findLocalIncompatibility(tools, layout, spec, parent);
   if (misfit !== undefined) throw new HostError('NotSupported', misfit);
   using deadline = createDeadline(tools.clock, streamStallMs, 'loading the memory', parent);
   const { signal } = deadline;
@@ -104,7 +104,7 @@ export async function loadMemory(
     ...inJail(await findJail(tools, spec, signal), ['cat', 'memory']),
     doing: 'loading the memory',
   };
-  await pourMemory(
+  await streamMemory(
     renewWithEach(deadline, readCommand(tools.sessions, read, signal)),
     await beginReceiving(tools, signal),
   );
@@ -114,7 +114,7 @@ export async function loadMemory(
 
 async function readSaved(
   tools: MachineTools,
-  spec: InstanceSpec,
+  spec: RuntimeSpec,
   signal: AbortSignal,
 ): Promise<Layout | undefined> {
   const script = `[ ! -f memory.json ] || head -c ${maxLayoutBytes} memory.json`;

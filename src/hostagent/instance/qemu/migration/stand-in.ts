@@ -5,7 +5,7 @@ import { createDeadline } from '../../../../base/deadline.ts';
 import { isJsonObject } from '../../../../base/json-object.ts';
 import { inJail, type Jail } from '../../../exec/jail.ts';
 import { isAlive } from '../../../exec/process-identity.ts';
-import type { InstanceSpec } from '../../driver.ts';
+import type { RuntimeSpec } from '../../driver.ts';
 import { ignoreRefusal } from '../change-machine.ts';
 import { findVolumeJail, readIds, standInOf } from '../find-jail.ts';
 import { firmwareOf } from '../hardware/board.ts';
@@ -42,7 +42,7 @@ export function hasStandIn(tools: MachineTools): boolean {
 
 export async function createStandIn(
   tools: MachineTools,
-  { rootfs }: InstanceSpec,
+  { rootfs }: RuntimeSpec,
   signal: AbortSignal,
 ): Promise<void> {
   const { base } = await readIds(tools, rootfs, signal);

@@ -1,23 +1,23 @@
 import assert from 'node:assert/strict';
 
-import { StuckNode, type NodeSight } from '../../../../../src/consensus/store/leading/stuck-node.ts';
+import { StuckNode, type NodeObservation } from '../../../../../src/consensus/store/leading/stuck-node.ts';
 import { FakeClock } from '../../../../support/fake-clock.ts';
 
-const led: NodeSight = {
+const led: NodeObservation = {
   leaderId: '2',
   isFollowing: true,
   hasFailed: false,
   isDiskFull: false,
   isSpare: () => false,
 };
-const deaf: NodeSight = { ...led, leaderId: undefined };
-const failing: NodeSight = { ...led, leaderId: '1', isFollowing: false, hasFailed: true };
-const alone: NodeSight = { ...deaf, isFollowing: false };
-const spare: NodeSight = { ...deaf, isSpare: () => true };
-const full: NodeSight = { ...alone, isDiskFull: true };
+const deaf: NodeObservation = { ...led, leaderId: undefined };
+const failing: NodeObservation = { ...led, leaderId: '1', isFollowing: false, hasFailed: true };
+const alone: NodeObservation = { ...deaf, isFollowing: false };
+const spare: NodeObservation = { ...deaf, isSpare: () => true };
+const full: NodeObservation = { ...alone, isDiskFull: true };
 
 /** What is said at the end of the sights, each of which lasts 12 s in looks of one. */
-async function evaluate(sights: readonly NodeSight[]): Promise<boolean> {
+async function evaluate(sights: readonly NodeObservation[]): Promise<boolean> {
   const clock = new FakeClock();
   const node = new StuckNode(clock);
   let isStuck = false;
@@ -39,7 +39,7 @@ describe('consensus/store/leading/stuck-node', () => {
     assert.throws(() => node.look({ ...deaf, isSpare }), /asked/);
   });
 
-  const cases: readonly { name: string; sights: readonly NodeSight[]; want: boolean }[] = [
+  const cases: readonly { name: string; sights: readonly NodeObservation[]; want: boolean }[] = [
     { name: 'leaves a node alone that follows', sights: [led, led], want: false },
     { name: 'leaves a spare alone, which never hears of a leader', sights: [deaf, deaf, deaf], want: false },
     {

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { isHostError } from '../../../../../src/hostagent/exec/host-error.ts';
-import type { InstanceSpec } from '../../../../../src/hostagent/instance/driver.ts';
+import type { RuntimeSpec } from '../../../../../src/hostagent/instance/driver.ts';
 import { buildLxcConfig } from '../../../../../src/hostagent/instance/lxc/lxc-config.ts';
 import type { InstanceHost } from '../../../../../src/hostagent/instance/instance-host.ts';
 
-const spec: InstanceSpec = {
+const spec: RuntimeSpec = {
   name: 'default_web',
   uid: 'u1',
   epoch: 1,

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import type { Image } from '../../../../../src/api/generated/image.ts';
-import type { InstanceSpec as ApiSpec } from '../../../../../src/api/generated/instance.ts';
+import type { RuntimeSpec as ApiSpec } from '../../../../../src/api/generated/instance.ts';
 import { expandPresent } from '../../../../../src/api/instance/expand-instance.ts';
-import type { InstanceSpec, MachineSpec } from '../../../../../src/hostagent/instance/driver.ts';
+import type { RuntimeSpec, MachineSpec } from '../../../../../src/hostagent/instance/driver.ts';
 import { keepsNicFeatures } from '../../../../../src/hostagent/instance/qemu/can-use-vhost.ts';
 import { assignBays } from '../../../../../src/hostagent/instance/qemu/devices/bays.ts';
 import { digestHardware } from '../../../../../src/hostagent/instance/qemu/migration/layout.ts';
@@ -15,7 +15,7 @@ import { buildInstance } from '../../../../support/build-objects.ts';
 const version1: MachineSpec = { hasSecureBoot: false };
 const version2: MachineSpec = { ...version1, version: 2 };
 const uid = '11111111-2222-3333-4444-555555555555';
-const spec: InstanceSpec = {
+const spec: RuntimeSpec = {
   name: 'default_vm',
   uid,
   epoch: 1,
@@ -28,7 +28,7 @@ const spec: InstanceSpec = {
 
 /** One line for each option, those of muster-vm first. */
 function listLines(
-  changes: Partial<InstanceSpec>,
+  changes: Partial<RuntimeSpec>,
   settings?: LaunchSettings,
   accelerator: 'kvm' | 'tcg' = 'kvm',
 ): string[] {
@@ -139,7 +139,7 @@ describe('the command line of a VM under KVM', () => {
   const cases: readonly [
     string,
     base: MachineSpec,
-    Partial<InstanceSpec>,
+    Partial<RuntimeSpec>,
     LaunchSettings,
     added: string[],
     removedCount: number,
@@ -192,7 +192,7 @@ describe('the command line of a VM under KVM', () => {
       version2,
       {
         machine: { ...version2, hasSecureBoot: true },
-        devices: [...spec.devices, { type: 'tpm', id: 't' } as InstanceSpec['devices'][number]],
+        devices: [...spec.devices, { type: 'tpm', id: 't' } as RuntimeSpec['devices'][number]],
       },
       {},
       [
@@ -306,7 +306,7 @@ describe('the virtual hardware of a VM', () => {
 
   it('has four SATA drives for the CDs of Windows', () => {
     const drive = (id: string, medium: string) =>
-      ({ type: 'drive', id, name: id, medium }) as InstanceSpec['devices'][number]; // only these are read
+      ({ type: 'drive', id, name: id, medium }) as RuntimeSpec['devices'][number]; // only these are read
     const windows = { ...version2, isWindows: true } as const;
     const { drives } = assignBays(undefined, [drive('a', 'block'), drive('b', 'iso')], windows);
     assert.deepEqual(drives.slice(0, 5), ['b', '', '', '', 'a']);

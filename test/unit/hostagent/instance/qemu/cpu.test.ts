@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { setImmediate } from 'node:timers/promises';
 import { findCpuBaseline } from '../../../../../src/api/placement/live-move.ts';
-import type { InstanceSpec } from '../../../../../src/hostagent/instance/driver.ts';
+import type { RuntimeSpec } from '../../../../../src/hostagent/instance/driver.ts';
 import {
   describeCpu,
   type CpuChoice,
@@ -11,7 +11,7 @@ import { createAcceleratorFinder } from '../../../../../src/hostagent/instance/q
 import { fitHotplugMib } from '../../../../../src/hostagent/instance/qemu/cpu/address-bits.ts';
 import {
   digestHardware,
-  findMisfit,
+  findIncompatibility,
   parseLayout,
 } from '../../../../../src/hostagent/instance/qemu/migration/layout.ts';
 import { describeLaunch } from '../../../../../src/hostagent/instance/qemu/qemu-args.ts';
@@ -23,7 +23,7 @@ const cpu = (flags: string, vendor = 'GenuineIntel'): ExpandedCpu => ({
   flags: flags.split(' '),
   numbers,
 });
-const spec: InstanceSpec = {
+const spec: RuntimeSpec = {
   name: 'default_vm',
   uid: 'u',
   epoch: 1,
@@ -89,18 +89,22 @@ describe('virtual machines: the CPU', () => {
 
   it('is compared by what QEMU has expanded, and not by what the kernel lists', () => {
     const saved = { ...layout, features: [...layout.features, 'made_up'], cpu: cpu('avx avx2') };
-    assert.equal(findMisfit(saved, spec, layout.features, cpu('amx avx avx2')), undefined);
-    assert.match(findMisfit(saved, spec, layout.features, cpu('avx')) ?? '', /lacks avx2$/);
+    assert.equal(findIncompatibility(saved, spec, layout.features, cpu('amx avx avx2')), undefined);
+    assert.match(findIncompatibility(saved, spec, layout.features, cpu('avx')) ?? '', /lacks avx2$/);
     assert.match(
-      findMisfit(saved, spec, layout.features, cpu('avx avx2', 'AuthenticAMD')) ?? '',
+      findIncompatibility(saved, spec, layout.features, cpu('avx avx2', 'AuthenticAMD')) ?? '',
       /lacks GenuineIntel$/,
     );
-    assert.match(findMisfit(saved, spec, ['tcg']) ?? '', /lacks kvm/);
+    assert.match(findIncompatibility(saved, spec, ['tcg']) ?? '', /lacks kvm/);
   });
 
   it("of an earlier release is compared without the kernel's own flags", () => {
     assert.equal(
-      findMisfit({ ...layout, features: [...layout.features, 'invpcid_single'] }, spec, layout.features),
+      findIncompatibility(
+        { ...layout, features: [...layout.features, 'invpcid_single'] },
+        spec,
+        layout.features,
+      ),
       undefined,
     );
   });

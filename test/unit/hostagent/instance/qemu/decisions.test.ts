@@ -1,21 +1,21 @@
 import assert from 'node:assert/strict';
 import { resolveTpm } from '../../../../../src/hostagent/device/tpm.ts';
 import { readProducts } from '../../../../../src/hostagent/image/remote/simplestreams.ts';
-import type { InstanceSpec } from '../../../../../src/hostagent/instance/driver.ts';
+import type { RuntimeSpec } from '../../../../../src/hostagent/instance/driver.ts';
 import { parseGuestAddresses } from '../../../../../src/hostagent/instance/qemu/guest/machine-addresses.ts';
 import { assignSlots } from '../../../../../src/hostagent/instance/qemu/machine-shape.ts';
 import { findChanges } from '../../../../../src/hostagent/instance/spec/spec-changes.ts';
 import { checkDisk } from '../../../../../src/hostagent/storage/content/unpack-disk.ts';
 import {
   digestHardware,
-  findMisfit,
+  findIncompatibility,
   parseLayout,
 } from '../../../../../src/hostagent/instance/qemu/migration/layout.ts';
 
 const gibibyte = 2 ** 30;
 const nic = (id: string) =>
   ({ type: 'nic', id, name: id, bridge: 'br', hwaddr: '00:16:3e:00:00:01' }) as const;
-const spec: InstanceSpec = {
+const spec: RuntimeSpec = {
   name: 'default_vm',
   uid: 'u',
   epoch: 1,
@@ -28,7 +28,7 @@ const spec: InstanceSpec = {
 };
 
 describe('virtual machines', () => {
-  const changes: readonly (readonly [Partial<InstanceSpec>, now: boolean, later: readonly string[]])[] = [
+  const changes: readonly (readonly [Partial<RuntimeSpec>, now: boolean, later: readonly string[]])[] = [
     [{ limits: { cpuCount: 16, memoryBytes: 2 * gibibyte } }, true, []],
     [{ limits: { cpuCount: 1, memoryBytes: 2 * gibibyte } }, true, ['cpus']],
     [{ limits: { cpuCount: 17, memoryBytes: gibibyte / 2 } }, false, ['cpus', 'memory']],
@@ -58,10 +58,10 @@ describe('virtual machines', () => {
   };
 
   it('gives memory only to the hardware that it ran on', () => {
-    assert.equal(findMisfit(layout, { ...spec, epoch: 2 }, ['kvm', 'avx', 'avx2']), undefined);
-    assert.match(findMisfit(layout, spec, ['kvm']) ?? '', /lacks avx$/);
+    assert.equal(findIncompatibility(layout, { ...spec, epoch: 2 }, ['kvm', 'avx', 'avx2']), undefined);
+    assert.match(findIncompatibility(layout, spec, ['kvm']) ?? '', /lacks avx$/);
     assert.match(
-      findMisfit(layout, { ...spec, devices: [nic('a')] }, layout.features) ?? '',
+      findIncompatibility(layout, { ...spec, devices: [nic('a')] }, layout.features) ?? '',
       /differ from those/,
     );
   });
