@@ -32,6 +32,7 @@ const checks: readonly Check[] = [
     ],
     verify: verifyCruised,
   },
+  { name: 'shell scripts', command: [process.execPath, 'scripts/check-shell.ts'] },
   { name: 'unused code', command: [bin('knip')] },
   { name: 'format', command: [bin('prettier'), '--check', '--cache', '--log-level', 'warn', '.'] },
 ];

@@ -35,7 +35,7 @@ const borrowedRootfs = join(borrowedDirectory, 'rootfs');
 
 // Reflinks the files with cp, and leaves the rest to rsync. Files marked as changed look older, so cp replaces them.
 const shareFilesScript = `
-cd -- "$1"
+cd -- "$1" || exit 1
 probe=$(mktemp -p .)
 cp --reflink=always -- "$(find ${borrowedRootfs} -type f -size +8k -print -quit)" "$probe" 2>&- && shared=1
 rm -- "$probe"
@@ -43,7 +43,7 @@ rm -- "$probe"
 `;
 // LXD stores disks as NOCOW files, and btrfs reflinks only between files with the same NOCOW flag.
 const shareDiskScript = `
-cd -- "$1"
+cd -- "$1" || exit 1
 share() { cp --reflink=always ${borrowedRootfs}/${machineDiskFile} next.img; }
 rm -f next.img
 again() { rm -f next.img; : >next.img; chattr $1 next.img && share; }

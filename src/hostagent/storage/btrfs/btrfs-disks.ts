@@ -101,6 +101,7 @@ exec wipefs --all --quiet -- "$1"
 // Unmounts a btrfs that aborted after an error: its superblock is read-only but its mount is not (a manual remount changes
 // both). Removing the mount point also detaches the copies in other mount namespaces, which would keep it alive.
 const dropScript = `
+# shellcheck disable=SC2046 # one word for each column
 set -- "$1" $(findmnt --noheadings --first-only --nocanonicalize --output VFS-OPTIONS,FS-OPTIONS --mountpoint "$1")
 case "$2, $3," in rw,*' ro,'*) umount -- "$1" && exec rmdir -- "$1" ;; esac
 `;

@@ -43,7 +43,7 @@ LD_PRELOAD=$3 cp -a --reflink=auto -T -- "$1" "$2" 2>/dev/null || [ $? = 1 ]
 // Patches the large changed files, and removes the copies of the others, because rsync would trust their size and mtime. cp
 // brings large new files, because it is faster and can share blocks. rsync exits with 24 if a file vanished, which means that
 // the freeze has ended. A container's IDs cannot run muster-disk from a private home directory.
-const changesScript = `
+const changesScript = `#!/bin/bash
 set -e -o pipefail
 cd -- "$1"
 find . -ignore_readdir_race -type f -printf '%i %C@ %p\\0' | sort -z -T "$2" -S 64M |

@@ -53,10 +53,12 @@ cat >/dev/null
 cd -- "$directory"
 [ -d "$stash" ] || exit 0
 move() {
-  local time=$(stat -c %.9Y -- "$1")
+  local time
+  time=$(stat -c %.9Y -- "$1")
   "\${@:2}"
   touch -h -m -d "@$time" -- "$1"
 }
+# shellcheck disable=SC2010 # the names are numbers
 for level in $(ls "$stash" | grep -v flags | sort -r -n); do
   for note in "$stash/$level"/*.to; do
     to=$(cat "$note") && to=\${to%/}

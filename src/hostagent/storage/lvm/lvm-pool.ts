@@ -15,7 +15,7 @@ const diskMs = 60_000;
 
 // An existing file without allocated blocks is left from an earlier attempt.
 const makeFileScript = `
-[ ! -e "$1" ] || [ "$(stat --format='%b' -- "$1")" = 0 -a -f "$1" ] || { echo taken; exit; }
+[ ! -e "$1" ] || { [ "$(stat --format='%b' -- "$1")" = 0 ] && [ -f "$1" ]; } || { echo taken; exit; }
 umask 077
 mkdir -p -- "$(dirname -- "$1")" && truncate --size="$2" -- "$1" && exec sync -- "$1" "$(dirname -- "$1")"
 `;

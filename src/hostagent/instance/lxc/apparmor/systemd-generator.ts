@@ -24,6 +24,7 @@ const overrides: readonly (readonly [version: number, ...settings: string[]])[] 
 
 const generator = `#!/bin/sh
 # Written by Muster. AppArmor denies a privileged container the mounts that sandboxed services need, so they would fail to start.
+# shellcheck disable=SC2046 # the version is the second word
 set -- "$1" $(systemctl --version)
 version=\${3%%[!0-9]*}
 mkdir -p "$1/service.d" "$1/mount.d"

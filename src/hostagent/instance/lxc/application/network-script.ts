@@ -10,6 +10,7 @@ export const lentDirectory = '/dev/.muster';
  * receives a router or name servers provides the default route or the resolver.
  */
 export const networkScript = `#!${lentDirectory}/busybox sh
+# shellcheck disable=SC2154,SC2187 # BusyBox's DHCP client sets the variables
 b=${lentDirectory}/busybox
 own_servers=$($b cat ${lentDirectory}/orders/servers)
 
