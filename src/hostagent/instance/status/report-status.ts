@@ -34,7 +34,7 @@ import {
   type InstanceFacts,
 } from './instance-status.ts';
 import { recordReadiness, reportHealthProblems } from './report-health-problems.ts';
-import { describeServing, findRestartForNetwork } from './serving.ts';
+import { describeServing, findRestartForNetwork, recheckCutOffMs } from './serving.ts';
 
 export type ReportStatusDeps = CommitReportDeps &
   PlanDeps &
@@ -124,6 +124,7 @@ export async function reportStatus(
   return Math.min(
     recheckAfter(facts, pass, clock.now()),
     recheckStalledMs(ready, status) ?? Infinity,
+    recheckCutOffMs(status) ?? Infinity,
     livenessMs,
   );
 }

@@ -44,6 +44,12 @@ export function findRestartForNetwork(
   return message === undefined ? undefined : { status: 'True', reason: 'RestartNeeded', message };
 }
 
+/** Returns the delay until `findRestartForNetwork` is due. No event wakes the instance then. */
+export function recheckCutOffMs(status: Instance['status']): number | undefined {
+  const isCutOff = findCondition(status, servingCondition)?.reason === cutOffReason;
+  return isCutOff && findCondition(status, 'Prepared')?.reason === 'Prepared' ? stalledAfterMs : undefined;
+}
+
 /** Returns why an instance that has served during this run is no longer reachable. */
 function findLostNetwork({ status }: Instance, facts: InstanceFacts): string | undefined {
   const before = findCondition(status, servingCondition);
