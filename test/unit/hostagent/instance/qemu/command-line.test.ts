@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import type { Image } from '../../../../../src/api/generated/image.ts';
-import type { RuntimeSpec as ApiSpec } from '../../../../../src/api/generated/instance.ts';
+import type { InstanceSpec } from '../../../../../src/api/generated/instance.ts';
 import { expandPresent } from '../../../../../src/api/instance/expand-instance.ts';
 import type { RuntimeSpec, MachineSpec } from '../../../../../src/hostagent/instance/driver.ts';
 import { keepsNicFeatures } from '../../../../../src/hostagent/instance/qemu/can-use-vhost.ts';
@@ -266,7 +266,7 @@ describe('the command line of a VM under KVM', () => {
 
 describe('the virtual hardware of a VM', () => {
   const windowsImage = { status: { properties: { os: 'Windows' } } } as unknown as Image; // only this is read
-  const cases: readonly [ApiSpec, Image | undefined, Partial<MachineSpec>][] = [
+  const cases: readonly [InstanceSpec, Image | undefined, Partial<MachineSpec>][] = [
     [{}, windowsImage, {}],
     [{ hardwareVersion: 1 }, undefined, {}],
     [{ hardwareVersion: 2 }, undefined, { version: 2 }],
