@@ -38,6 +38,8 @@ export async function flushStep(
   signal: AbortSignal,
 ): Promise<void> {
   if (scopes[action] === 'nothing') return;
-  const flags = scopes[action] === 'fileSystem' ? ['-f'] : [];
-  await files.run('sh', ['-c', flushScript, 'flush', volumesOf(pool), ...flags], signal, stallTimeoutMs);
+  const isFileSystem = scopes[action] === 'fileSystem';
+  const args = ['-c', flushScript, 'flush', volumesOf(pool), ...(isFileSystem ? ['-f'] : [])];
+  // A name has changed by now, so a late cancellation must neither fail the step nor leave that name unflushed.
+  await files.run('sh', args, isFileSystem ? signal : new AbortController().signal, stallTimeoutMs);
 }
