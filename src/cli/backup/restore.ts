@@ -31,7 +31,7 @@ export async function restoreBackup(
     );
   if (of === undefined && /^[a-z\d-]+$/.test(place) && !existsSync(place))
     throw new Error(
-      `directory ${place} does not exist; to restore an instance of that name, pass --instance ${place}`,
+      `directory ${place} does not exist; to restore an instance of that name, pass --instance ${place} instead`,
     );
   await (of === undefined
     ? restoreDisks(connection, place, flags)
