@@ -15,6 +15,8 @@ export interface LxdDaemons extends AsyncDisposable {
   readonly kind: OldKind;
   readonly members: readonly LabMember[];
   readonly forming: Forming;
+  /** See `OldDaemon.clientProgram`. */
+  readonly clientProgram: string;
   /** Starts a daemon again that was killed. */
   revive(member: LabMember): Promise<void>;
 }
@@ -59,6 +61,7 @@ export async function startLxdDaemons(count: number, kind: OldKind = 'lxd'): Pro
   return {
     kind,
     members: [...daemons.values()].map(({ address, host }) => ({ ...host, address })),
+    clientProgram: founder.clientProgram,
     forming: { firstMs, joinsMs, votersMs },
     async revive(member) {
       // LXD 5.0.2 sometimes hangs in its first start after a SIGKILL.

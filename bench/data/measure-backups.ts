@@ -1,0 +1,69 @@
+import { mkdir, rm } from 'node:fs/promises';
+import path from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+
+import { measureCost } from './measure-cost.ts';
+import { findRootfs, record, recordCold, remove, run, type Site } from './site.ts';
+import type { Subject } from './subjects.ts';
+import { setLoad, withPause } from './workload.ts';
+
+/** Creates a schedule for this instance alone. */
+export async function createSchedule({ cluster, muster }: Site, name: string): Promise<AsyncDisposable> {
+  const place = path.join(cluster.directory, name);
+  await mkdir(place);
+  await cluster.kubectl(['label', 'instance', name, `disk=${name}`]);
+  await muster(`backup create ${name} ${place} --key-file ~/${name}.key --member n1 --selector disk=${name}`);
+  return {
+    async [Symbol.asyncDispose]() {
+      await cluster.kubectl(['delete', 'backupschedule', name]);
+      await rm(place, { recursive: true });
+    },
+  };
+}
+
+export async function measureRestore(site: Site, name: string): Promise<void> {
+  await recordCold(`${name}: restore`, site.hosts, () =>
+    site.muster(`backup restore ~/${name} --key-file ~/${name}.key --instance ${name} --as restored`),
+  );
+  await remove(site, 'restored');
+}
+
+export async function measureBackups(site: Site, { name, change }: Subject): Promise<void> {
+  const { cluster, hosts, muster } = site;
+  const rootfs = await findRootfs(site, name);
+  const plain = path.join(cluster.directory, 'plain');
+  const flags = [`--cache-dir=${plain}/cache`, `--repo=${plain}/repository`];
+  const restic = (...words: readonly string[]) =>
+    run('env', 'RESTIC_PASSWORD=bench', 'restic', ...flags, ...words);
+  const alone = [{ member: cluster.lab.member(1) }];
+  const backUp = () => muster(`backup run ${name}`);
+  await using _ = await createSchedule(site, name);
+
+  await recordCold(`${name}: first backup, restic`, alone, () =>
+    restic('init').then(() => restic('backup', rootfs)),
+  );
+  await recordCold(`${name}: first backup`, hosts, backUp);
+
+  const target = path.join(rootfs, '../../../plain');
+  await run('btrfs', 'subvolume', 'create', target);
+  await recordCold(`${name}: restore, restic`, alone, async () => {
+    await restic('restore', 'latest', `--target=${target}`);
+    await run('sync', '--file-system', target);
+  });
+  await measureRestore(site, name);
+  await run('btrfs', 'subvolume', 'delete', target);
+  // Freeing the deleted subvolumes reads from the pool.
+  await run('btrfs', 'filesystem', 'sync', rootfs);
+  await run('btrfs', 'subvolume', 'sync', rootfs);
+
+  await change();
+  await recordCold(`${name}: backup after 1%, restic`, alone, () => restic('backup', rootfs));
+  await recordCold(`${name}: backup after 1%`, hosts, backUp);
+  await rm(plain, { recursive: true });
+  if (name === 'vm') return;
+
+  await setLoad(muster, name, true);
+  await sleep(10_000);
+  record(`${name}: backup under load`, await withPause(muster, name, () => measureCost(hosts, backUp)));
+  await setLoad(muster, name, false);
+}
