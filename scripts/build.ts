@@ -35,7 +35,7 @@ const programs = {
   // Most commands then end before the first garbage collection.
   muster: {
     entries: { muster: 'src/cli/main.ts' },
-    nodeFlags: ['--min-semi-space-size=16'],
+    nodeFlags: ['--min-semi-space-size=16', '--expose-gc'],
     environment: [],
   },
 } as const;

@@ -6,6 +6,7 @@
 
 #include <net/if.h>
 #include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <poll.h>
 #include <sched.h>
 #include <signal.h>
@@ -27,6 +28,8 @@ static void pass_on(int inside, int port)
 	snprintf(target.sun_path, sizeof target.sun_path, "/etc/door-%d", port);
 	if (connect(outside, (struct sockaddr *)&target, sizeof target) < 0)
 		return;
+	/* The end of a response would otherwise wait for a delayed acknowledgement. */
+	setsockopt(inside, IPPROTO_TCP, TCP_NODELAY, &(int){ 1 }, sizeof(int));
 	while (poll(ends, 2, -1) > 0) {
 		int from = ends[0].revents == 0;
 		ssize_t length = read(ends[from].fd, bytes, sizeof bytes);

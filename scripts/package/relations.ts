@@ -1,7 +1,14 @@
 // What the packages ask of a host, besides the libraries that dpkg-shlibdeps finds.
 
 /** What the helpers are compiled against. */
-export const buildLibraries = ['libc6-dev', 'libdqlite-dev', 'libssl-dev', 'libmnl-dev', 'lxc-dev'];
+export const buildLibraries = [
+  'libc6-dev',
+  'libdqlite-dev',
+  'libssl-dev',
+  'libmnl-dev',
+  'lxc-dev',
+  'zlib1g-dev',
+];
 
 /** What every member calls. Not `lxc`: none of its programs is used, and it would start a bridge of its own with NAT. */
 export const memberPrograms = [
