@@ -231,7 +231,7 @@ spec:
                   items:
                     description: An object whose content is in the backup.
                     type: object
-                    required: [kind, namespace, name, uid, digest]
+                    required: [kind, namespace, name, uid]
                     properties:
                       kind:
                         description: The kind of the object.
@@ -256,7 +256,7 @@ spec:
                         minLength: 1
                         maxLength: 36
                       digest:
-                        description: The digest of the unencrypted content, which the member verifies.
+                        description: The digest of the unencrypted content, which the member verifies. A disk in pieces has none; its reader verifies it.
                         type: string
                         x-muster-ref: none
                         maxLength: 71
@@ -312,6 +312,10 @@ spec:
                   enum: [Pending, Running, Succeeded, Failed, Cancelled]
                 progress:
                   description: The number of finished items and of all items, such as 3/7.
+                  type: string
+                  x-muster-ref: none
+                reading:
+                  description: While a member reads a disk from the backup, how much it has read, and the time left.
                   type: string
                   x-muster-ref: none
                 requester:

@@ -2794,6 +2794,10 @@ spec:
                       description: The StoragePool of the root disk on that member.
                       type: string
                       x-muster-ref: { kind: StoragePool }
+                    progress:
+                      description: How much of the next copy has arrived, and the time left. Absent unless that takes over five seconds.
+                      type: string
+                      x-muster-ref: none
                     former:
                       description: Internal. The location of the last complete copy, until the new member has its first.
                       type: object

@@ -3,6 +3,9 @@
  *
  *   muster-blocks receive FOLDER NAME OWNER [DEVICE blank|used]
  *       Sends the digest of each block of the file, and writes the blocks that differ. Creates the file and directory for OWNER.
+ *   muster-blocks update FOLDER NAME
+ *       Like receive, for an existing file. The input begins with lines of "START END" and an empty line: the ranges, in
+ *       ascending order, that neither side reads.
  *   muster-blocks send FOLDER NAME [DEVICE]
  *       Sends the blocks that differ, and then the size and the modification time of the file.
  *   muster-blocks map DEVICE
@@ -11,6 +14,7 @@
  *       Writes the bytes of the extents that are listed on standard input.
  *
  * Both sides run as the host's root in a tenant's directory, so they open only a regular file with a single hard link.
+ * NAME is a percent-encoded path, which may have no symbolic link.
  * With DEVICE, the data is on the device, and the file holds only the size and the time. A device cannot report holes, so
  * all of it is read.
  */
@@ -18,6 +22,7 @@
 #include <endian.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <linux/openat2.h>
 #include <openssl/sha.h>
 #include <pthread.h>
 #include <stdbool.h>
@@ -26,15 +31,17 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <sys/syscall.h>
 #include <unistd.h>
 
 #define BLOCK_BYTES 65536
 #define PAGE_BYTES 4096
 #define SILENT_BLOCKS_MAX 256
 #define EXTENTS_MAX (1 << 20)
+#define SKIPS_MAX (1 << 17)
 #define NOWHERE INT64_MAX
 
-enum kind { HAVE, DATA /* the block follows */, HOLE, END /* the offset is the size */, NO_FILE, ALIVE };
+enum kind { HAVE, DATA /* the block follows */, HOLE, END /* the offset is the size */, NO_FILE, ALIVE, SKIP /* up to `seconds` */ };
 
 /* Little-endian on the wire. Records are sent in ascending order of offset. */
 struct record {
@@ -50,6 +57,11 @@ struct disk {
 
 static _Thread_local unsigned char block[BLOCK_BYTES];
 static unsigned char zeros[BLOCK_BYTES];
+
+static struct {
+	long long start, end;
+} skips[SKIPS_MAX];
+static size_t skip_count;
 
 static void require(bool is_well, const char *doing)
 {
@@ -93,7 +105,8 @@ static struct record take(void)
 static int open_plain(int folder, const char *name, int flags, struct stat *found)
 {
 	char path[32];
-	int place = openat(folder, name, O_PATH | O_NOFOLLOW);
+	struct open_how how = { .flags = O_PATH, .resolve = RESOLVE_BENEATH | RESOLVE_NO_SYMLINKS | RESOLVE_NO_XDEV };
+	int place = syscall(SYS_openat2, folder, name, &how, sizeof how);
 	if (place < 0 || fstat(place, found) < 0 || !S_ISREG(found->st_mode) || found->st_nlink != 1)
 		return -1;
 	snprintf(path, sizeof path, "/proc/self/fd/%d", place);
@@ -155,13 +168,21 @@ static void send_file(int folder, const char *name, const char *device)
 			"sizing the file that stands in for the disk");
 	struct record theirs = take();
 	if (file < 0) {
-		while (theirs.kind == HAVE)
+		while (theirs.kind == HAVE || theirs.kind == SKIP)
 			theirs = take();
 		put((struct record){ .kind = NO_FILE });
 		return;
 	}
 	unsigned compared = 0;
 	for (off_t own = find_data(&disk, 0); own != NOWHERE || theirs.offset != NOWHERE;) {
+		if (theirs.kind == SKIP && own >= theirs.offset) {
+			/* The kernel would read ahead into the skipped ranges. */
+			posix_fadvise(disk.file, 0, 0, POSIX_FADV_RANDOM);
+			if (own < theirs.seconds)
+				own = find_data(&disk, theirs.seconds);
+			theirs = take();
+			continue;
+		}
 		off_t offset = own < theirs.offset ? own : theirs.offset;
 		bool has_data = load_block(disk.file, offset);
 		if (has_data || offset == theirs.offset) {
@@ -216,11 +237,25 @@ static void write_block(const struct disk *disk, struct record record)
 	}
 }
 
+/* Like find_data, but passes over the skipped ranges, and tells the sender of them. */
+static off_t find_compared(const struct disk *disk, off_t from, size_t *next)
+{
+	for (from = find_data(disk, from); *next < skip_count && skips[*next].start <= from; ++*next) {
+		put((struct record){ .kind = SKIP, .offset = skips[*next].start, .seconds = skips[*next].end });
+		if (from < skips[*next].end)
+			from = find_data(disk, skips[*next].end);
+	}
+	return from;
+}
+
 /* Runs in a thread rather than a process, so that neither half of the receiver outlives the other. */
 static void *tell_digests(void *argument)
 {
 	const struct disk *disk = argument;
-	for (off_t offset = 0; (offset = find_data(disk, offset)) != NOWHERE; offset += BLOCK_BYTES) {
+	size_t next_skip = 0;
+	if (skip_count > 0)
+		posix_fadvise(disk->file, 0, 0, POSIX_FADV_RANDOM);
+	for (off_t offset = 0; (offset = find_compared(disk, offset, &next_skip)) != NOWHERE; offset += BLOCK_BYTES) {
 		/* The sender waits for the next digest, so one is sent now and then in a long run of zeros too. */
 		bool is_due = disk->is_device && offset / BLOCK_BYTES % SILENT_BLOCKS_MAX == 0;
 		if (load_block(disk->file, offset) || is_due || !disk->is_device)
@@ -233,15 +268,9 @@ static void *tell_digests(void *argument)
 	return NULL;
 }
 
-static void receive_file(int folder, const char *name, uid_t owner, const char *device, bool is_blank)
+static void receive_blocks(int file, struct disk disk, bool is_blank)
 {
-	struct stat found;
 	struct record record;
-	require(mknodat(folder, name, S_IFREG | 0600, 0) == 0 || errno == EEXIST, "making the disk");
-	/* If the name is not a plain file, it is left to rsync. */
-	int file = open_plain(folder, name, O_RDWR, &found);
-	require(fchown(folder, owner, owner) == 0 && (file < 0 || fchown(file, owner, owner) == 0), "setting the owner");
-	struct disk disk = device == NULL ? (struct disk){ file, file < 0 ? 0 : found.st_size, false } : open_device(device, O_RDWR);
 	struct disk told = { disk.file, is_blank ? 0 : disk.size, disk.is_device };
 	/* A block arrives only after its digest or a later one was sent, so the two threads never work on the same block. */
 	pthread_t teller;
@@ -261,6 +290,40 @@ static void receive_file(int folder, const char *name, uid_t owner, const char *
 	require(fsync(disk.file) == 0, "writing the disk");
 	errno = EFBIG;
 	require(record.offset <= disk.size, "the disk is larger than the volume");
+}
+
+static void receive_file(int folder, const char *name, uid_t owner, const char *device, bool is_blank)
+{
+	struct stat found;
+	require(mknodat(folder, name, S_IFREG | 0600, 0) == 0 || errno == EEXIST, "making the disk");
+	/* If the name is not a plain file, it is left to rsync. */
+	int file = open_plain(folder, name, O_RDWR, &found);
+	require(fchown(folder, owner, owner) == 0 && (file < 0 || fchown(file, owner, owner) == 0), "setting the owner");
+	struct disk disk = device == NULL ? (struct disk){ file, file < 0 ? 0 : found.st_size, false } : open_device(device, O_RDWR);
+	receive_blocks(file, disk, is_blank);
+}
+
+static void update_file(int folder, const char *name)
+{
+	struct stat found;
+	errno = EINVAL;
+	for (char line[64]; fgets(line, sizeof line, stdin) != NULL && *line != '\n'; skip_count++)
+		require(skip_count < SKIPS_MAX && sscanf(line, "%lld %lld", &skips[skip_count].start, &skips[skip_count].end) == 2,
+			"reading the ranges to skip");
+	int file = open_plain(folder, name, O_RDWR, &found);
+	require(file >= 0, "opening the file");
+	receive_blocks(file, (struct disk){ file, found.st_size, false }, false);
+}
+
+static char *decode_path(char *path)
+{
+	unsigned char *to = (unsigned char *)path;
+	for (const char *from = path; (*to = *from++) != '\0'; to++) {
+		int length = 0;
+		if (*to == '%' && sscanf(from, "%2hhX%n", to, &length) == 1)
+			from += length;
+	}
+	return path;
 }
 
 /* Short runs of zeros count as data, so that the number of extents is bounded. */
@@ -297,7 +360,9 @@ static void print_parts(const char *device)
 int main(int argc, char **argv)
 {
 	if ((argc == 4 || argc == 5) && strcmp(argv[1], "send") == 0) {
-		send_file(open(argv[2], O_DIRECTORY | O_NOFOLLOW), argv[3], argc == 5 ? argv[4] : NULL);
+		send_file(open(argv[2], O_DIRECTORY | O_NOFOLLOW), decode_path(argv[3]), argc == 5 ? argv[4] : NULL);
+	} else if (argc == 4 && strcmp(argv[1], "update") == 0) {
+		update_file(open(argv[2], O_DIRECTORY | O_NOFOLLOW), decode_path(argv[3]));
 	} else if ((argc == 5 || argc == 7) && strcmp(argv[1], "receive") == 0) {
 		require(mkdir(argv[2], 0700) == 0 || errno == EEXIST, "creating the directory");
 		receive_file(open(argv[2], O_DIRECTORY | O_NOFOLLOW), argv[3], strtoul(argv[4], NULL, 10), argc == 7 ? argv[5] : NULL,

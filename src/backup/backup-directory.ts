@@ -3,6 +3,7 @@ import { isJsonObject, parseJson } from '../base/json-object.ts';
 import { labelFormats, type BackupIndex, type BackupLabel, type StoredFile } from './backup-index.ts';
 import type { BackupKey } from './encryption.ts';
 import { measure } from './measure.ts';
+import { joinPieces } from './pieces/join-pieces.ts';
 import { Repository } from './restic/repository.ts';
 import type { Chunks, BackupStore } from './backup-store.ts';
 
@@ -40,13 +41,21 @@ export class BackupDirectory {
   }
 
   /** Throws at the end of the file if the checksum does not match. */
-  async *read({ file, digest, restic }: StoredFile, signal: AbortSignal): Chunks {
+  async *read({ file, digest, restic, sizeBytes }: StoredFile, signal: AbortSignal): Chunks {
+    const damaged = new Error(
+      `${this.#id}/${restic ? file : this.#nameOf(file)} is damaged: checksum mismatch`,
+    );
+    if (restic?.pieces !== undefined) {
+      const dump = this.openRepository(restic.repository).read(restic.snapshot, file, { signal });
+      const found = yield* joinPieces(Buffer.from(restic.head ?? '', 'base64'), dump);
+      if (found.crc32 !== restic.pieces.crc32 || found.sizeBytes !== sizeBytes) throw damaged;
+      return;
+    }
     const measured = measure(
       restic ? this.#readSnapshot(file, restic, signal) : await this.#open(file, signal),
     );
     yield* measured.chunks;
-    if (measured.finish().digest !== digest)
-      throw new Error(`${this.#id}/${restic ? file : this.#nameOf(file)} is damaged: checksum mismatch`);
+    if (measured.finish().digest !== digest) throw damaged;
   }
 
   openRepository(name: string): Repository {

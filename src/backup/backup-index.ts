@@ -7,6 +7,8 @@ import type { StorageVolume } from '../api/generated/storage-volume.ts';
 export const labelFormats = {
   Full: 'muster-cluster-backup/1',
   Incremental: 'muster-cluster-backup/2',
+  /** An Incremental backup that has a disk in pieces. */
+  Pieces: 'muster-cluster-backup/3',
 } as const;
 
 /** A backup's unencrypted summary. It is written first, and again after the backup is verified. */
@@ -24,6 +26,8 @@ export interface BackupLabel {
   /** For an Incremental backup: the directory of its repository, and how many bytes it added there. */
   readonly repository?: string | undefined;
   readonly addedBytes?: number | undefined;
+  /** The restic snapshots of its images. Later backups use them too, so they may outlast the backup of their tag. */
+  readonly imageSnapshots?: readonly string[] | undefined;
   /** Which of the 50 subsets of the restic repository's data was read back and verified during this backup. */
   readonly checkedPart?: number | undefined;
   /** The backup's schedule selects namespaces or labels, so the backup does not contain every disk. */
@@ -35,7 +39,8 @@ export interface BackupLabel {
 /** The digest and size are those of the unencrypted content. */
 export interface StoredFile {
   readonly file: string;
-  readonly digest: string;
+  /** Absent for a disk in pieces, which is never read whole. The ID of its restic snapshot is a SHA-256 over its content. */
+  readonly digest?: string | undefined;
   readonly sizeBytes: number;
   /** Present if `file` is in a snapshot of restic, instead of the backup's directory. */
   readonly restic?: {
@@ -44,6 +49,13 @@ export interface StoredFile {
     readonly addedBytes: number;
     /** The metadata that precedes a disk's tarball, in base64. It is kept here so that restic has a plain tarball. */
     readonly head?: string | undefined;
+    /** Present if `file` is a directory, whose files form the tarball in the order of their names. */
+    readonly pieces?: {
+      /** Of the pieces as they were read from the disk, followed by `head`. */
+      readonly crc32: number;
+      /** How much of them this backup has read. */
+      readonly readBytes: number;
+    };
   };
 }
 
@@ -78,8 +90,8 @@ export function nameSubject({ kind, namespace, name }: Omit<Subject, 'uid'>): st
 }
 
 /** Returns the file name of a disk or image in a restic snapshot. */
-export function nameResticFile({ kind, namespace, name }: Omit<Subject, 'uid'>): string {
-  return `${words[kind]}.${namespace}.${name}${kind === 'Image' ? '' : '.tar'}`;
+export function nameResticFile({ kind, namespace, name }: Omit<Subject, 'uid'>, ending = '.tar'): string {
+  return `${words[kind]}.${namespace}.${name}${kind === 'Image' ? '' : ending}`;
 }
 
 /** Lists what the backup has no sound copy of. With any entry, the backup is partial. */

@@ -6,11 +6,18 @@ import type { Snapshot } from '../api/generated/snapshot.ts';
 import { resourcePath } from '../api/resource.ts';
 import { sendContent } from '../runtime/send-content.ts';
 import { nameDiskFile, storeFile, type BackupDirectory } from './backup-directory.ts';
-import { nameResticFile, type BackupLabel, type StoredFile, type Subject } from './backup-index.ts';
+import {
+  nameResticFile,
+  type BackupLabel,
+  type StoredFile,
+  type Subject,
+  type BackupItem,
+} from './backup-index.ts';
 import type { Chunks } from './backup-store.ts';
 import { openImage, openSnapshot, reach, type ContentDeps } from './open-content.ts';
 import type { Repository } from './restic/repository.ts';
 import { saveContent, type SavedContent, type Transfer } from './restic/save-content.ts';
+import { findUnchangedImage } from './shared-images.ts';
 
 /** Writes and verifies the content of one backup, in one of the formats. */
 export interface BackupWriter {
@@ -21,9 +28,27 @@ export interface BackupWriter {
   saveItem(subject: Subject, snapshot: Snapshot | undefined, transfer: Transfer): Promise<SavedContent>;
 }
 
+/** A problem that does not fail the backup of a disk. */
+export interface DiskWarning {
+  readonly reason: 'ChangeMissed' | 'DiskReadWhole';
+  readonly message: string;
+}
+
+interface IncrementalOrder {
+  readonly repository: Repository;
+  readonly label: BackupLabel;
+  /** Resolves when the repository exists. */
+  readonly created: Promise<void>;
+  /** The images that the repository has from the last backup. */
+  readonly savedImages: readonly BackupItem[];
+  readonly warn: (subject: Subject, warning: DiskWarning) => void;
+}
+
 /** A line of the response of `snapshots/backup`. */
 export interface SendingStatus {
   readonly sizeBytes?: number | undefined;
+  readonly totalBytes?: number | undefined;
+  readonly warning?: DiskWarning;
   readonly saved?: SavedContent;
   readonly failure?: string;
 }
@@ -50,9 +75,7 @@ export function createFullWriter(deps: ContentDeps, directory: BackupDirectory):
 
 export function createIncrementalWriter(
   deps: ContentDeps,
-  repository: Repository,
-  label: BackupLabel,
-  created: Promise<void>,
+  { repository, label, created, savedImages, warn }: IncrementalOrder,
 ): BackupWriter {
   const relayed = new Set<string | undefined>();
   return {
@@ -64,8 +87,10 @@ export function createIncrementalWriter(
     async saveItem(subject, snapshot, transfer) {
       await created;
       const { signal } = transfer;
+      const unchanged = await findUnchangedImage(deps, savedImages, subject, signal);
+      if (unchanged !== undefined) return unchanged;
       if (snapshot !== undefined && !relayed.has(snapshot.status?.member)) {
-        const saved = await askMemberToSend(deps, snapshot, transfer);
+        const saved = await askMemberToSend(deps, snapshot, transfer, (warning) => warn(subject, warning));
         if (saved !== undefined) return saved;
         relayed.add(snapshot.status?.member);
       }
@@ -83,6 +108,7 @@ async function askMemberToSend(
   deps: ContentDeps,
   { metadata, status }: Snapshot,
   { signal, onProgress }: Transfer,
+  warn: (warning: DiskWarning) => void,
 ): Promise<SavedContent | undefined> {
   const member = status?.member ?? '';
   const request = { method: 'PUT', path: `${resourcePath(snapshots, metadata)}/backup` } as const;
@@ -92,10 +118,11 @@ async function askMemberToSend(
   if (response === undefined) return undefined;
   try {
     for await (const line of createInterface({ input: response, signal })) {
-      const { sizeBytes, saved, failure } = JSON.parse(line) as SendingStatus; // written by a member
+      const { sizeBytes, totalBytes, warning, saved, failure } = JSON.parse(line) as SendingStatus; // written by a member
       if (saved !== undefined) return saved;
       if (failure !== undefined) throw new Error(failure);
-      onProgress(sizeBytes);
+      if (warning !== undefined) warn(warning);
+      onProgress(sizeBytes, totalBytes);
     }
     throw new Error('the connection was closed');
   } catch (cause) {

@@ -6,6 +6,7 @@ import { formatTimestamp } from '../api/formats/timestamp.ts';
 import type { BackupSchedule, BackupScheduleStatus } from '../api/generated/backup-schedule.ts';
 import { readyCondition, reportCondition } from '../api/report-condition.ts';
 import { withoutTenantText } from '../api/tenant-text.ts';
+import { mebibyte } from '../base/sizes.ts';
 import { listMissing, type BackupLabel } from './backup-index.ts';
 import type { TakenBackup } from './take-backup.ts';
 
@@ -64,7 +65,7 @@ export function reportRun(
   } = outcome;
   const missing = listMissing(index);
   const added = addedBytes === undefined ? '' : `of which ${humanizeBytes(addedBytes)} were new, `;
-  const held = `the store and ${index.items.length} disks and images, ${humanizeBytes(sizeBytes)}, ${added}read back and verified`;
+  const held = `the store and ${index.items.length} disks and images, ${humanizeBytes(sizeBytes)}, ${added}read back and verified${describeReading(outcome)}`;
   if (missing.length === 0) {
     status.lastRun = endRun(running, 'Complete', held, nowMs);
     status.lastComplete = {
@@ -79,6 +80,17 @@ export function reportRun(
     status.lastRun = { ...endRun(running, 'Partial', message, nowMs), missing: missing.slice(0, maxNamed) };
   }
   return complete(stored, status, nowMs);
+}
+
+function describeReading({ index, warning }: TakenBackup): string {
+  if (warning !== undefined) return `; warning: ${warning}`;
+  const skippedBytes = index.items.reduce(
+    (sum, { sizeBytes, restic }) => sum + sizeBytes - (restic?.pieces?.readBytes ?? sizeBytes),
+    0,
+  );
+  return skippedBytes < mebibyte
+    ? ''
+    : `; ${humanizeBytes(skippedBytes)} of the disks were unchanged and not read`;
 }
 
 /**

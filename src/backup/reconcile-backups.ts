@@ -1,4 +1,5 @@
 import { isApiError } from '../api/api-error.ts';
+import { hasFeature } from '../api/cluster/features.ts';
 import type { BackupSchedule, BackupScheduleStatus } from '../api/generated/backup-schedule.ts';
 import { backupSchedules as resource, clusters } from '../api/generated/resources.ts';
 import { clusterName } from '../api/names.ts';
@@ -122,7 +123,9 @@ async function run(
       signal,
     );
   const warn = (reason: string, message: string): void => events.record(stored, 'Warning', reason, message);
-  return runBackup(deps, { place, spec, label, report: notify, warn }, signal);
+  const cluster = await deps.clusterApi.get(clusters, { name: clusterName }, signal);
+  const sharesImages = hasFeature(cluster?.status, 'changeTracking');
+  return runBackup(deps, { place, spec, label, report: notify, warn, sharesImages }, signal);
 }
 
 /** Retries, so that an election does not lose hours of work. Throws once the schedule no longer lists this run as running. */

@@ -2,13 +2,21 @@ import { combineCaptures } from '../api/capture/consistency.ts';
 import type { BackupScheduleSpec } from '../api/generated/backup-schedule.ts';
 import { describeError } from '../base/describe-error.ts';
 import { BackupDirectory } from './backup-directory.ts';
-import { labelFormats, type BackupIndex, type BackupLabel, listMissing } from './backup-index.ts';
-import { createFullWriter, createIncrementalWriter } from './backup-writer.ts';
+import {
+  labelFormats,
+  type BackupIndex,
+  type BackupLabel,
+  listMissing,
+  type Subject,
+  nameSubject,
+} from './backup-index.ts';
+import { createFullWriter, createIncrementalWriter, type DiskWarning } from './backup-writer.ts';
 import { listBackups, listSiblings } from './catalog.ts';
 import { chooseRepository } from './restic/choose-repository.ts';
 import { findRestic } from './restic/launch-restic.ts';
 import { isRepositoryName, Repository, type RepositoryPlace, type Work } from './restic/repository.ts';
 import { listExpired } from './retention.ts';
+import { listImageSnapshots, listSavedImages } from './shared-images.ts';
 import { takeBackup, type BackupOrder, type TakenBackup, type TakingDeps } from './take-backup.ts';
 import { whileMoving } from './while-moving.ts';
 
@@ -18,7 +26,12 @@ export interface Run extends Pick<BackupOrder, 'report'> {
   /** The summary (`backup.json`) of the backup to write, still marked as unfinished. */
   readonly label: BackupLabel;
   /** Reports a problem that does not fail the backup. */
-  readonly warn: (reason: 'RemovalFailed' | 'RepositoryDamaged', message: string) => void;
+  readonly warn: (
+    reason: DiskWarning['reason'] | 'RemovalFailed' | 'RepositoryDamaged',
+    message: string,
+  ) => void;
+  /** False while a member of an earlier release may prune: it would remove an image with the backup that saved it. */
+  readonly sharesImages?: boolean;
 }
 
 /** Writes one backup, and then removes those that have expired. */
@@ -42,8 +55,15 @@ export async function runBackup(deps: TakingDeps, run: Run, signal: AbortSignal)
   const label = { ...run.label, repository: chosen?.name, checkedPart: chosen?.checkedPart };
   const repository = chosen && new Repository(place, chosen.name);
   const directory = new BackupDirectory(place.backupStore, label.id, place.key);
+  const garbage = { hasRemoved: false, hasFailed: true };
+  const remove = async (...args: Parameters<typeof removeBackups>): Promise<void> => {
+    const hadRemoved = garbage.hasRemoved;
+    // A removal that fails may have done a part.
+    garbage.hasRemoved = true;
+    garbage.hasRemoved = (await removeBackups(...args)) || hadRemoved;
+  };
   const removeUnfinished = (work: Work): Promise<void> =>
-    removeBackups(place, label, (siblings) => siblings.filter(({ state }) => state === 'Unfinished'), work);
+    remove(place, label, (siblings) => siblings.filter(({ state }) => state === 'Unfinished'), work);
   // Write our summary before removing interrupted backups, so that their repository stays referenced. If that fails, as on a
   // full disk, remove them first.
   await inTime((work) =>
@@ -55,8 +75,17 @@ export async function runBackup(deps: TakingDeps, run: Run, signal: AbortSignal)
   // restic takes seconds to create a repository. Meanwhile the store is tested and the first disk is captured.
   const created = inTime(async (work) => (chosen?.isNew === true ? repository?.create(work) : undefined));
   const settled = created.catch(() => undefined);
+  const notes: string[] = [];
+  const warnOf = (subject: Subject, { reason, message }: DiskWarning): void => {
+    warn(reason, `${nameSubject(subject)}: ${message}`);
+    if (reason === 'ChangeMissed') notes.push(`${nameSubject(subject)}: ${message}`);
+  };
+  const last = run.sharesImages === true ? chosen?.last : undefined;
+  const savedImages = repository
+    ? await inTime((work) => listSavedImages(place, repository, last, work))
+    : [];
   const writer = repository
-    ? createIncrementalWriter(deps, repository, label, created)
+    ? createIncrementalWriter(deps, { repository, label, created, savedImages, warn: warnOf })
     : createFullWriter(deps, directory);
   try {
     const index = await takeBackup(
@@ -64,21 +93,21 @@ export async function runBackup(deps: TakingDeps, run: Run, signal: AbortSignal)
       { writer, schedule: label.schedule, selection: spec, report },
       signal,
     );
-    const finished = finishLabel(label, index);
+    const imageSnapshots = repository && run.sharesImages === true ? listImageSnapshots(index) : undefined;
+    const finished = finishLabel({ ...label, imageSnapshots }, index);
     await report('finishing');
     await inTime(async (work) => {
       await repository?.requireSnapshots(listSnapshots(index), work);
       await directory.writeIndex(index, work.signal);
       await directory.writeLabel(finished, work.signal);
     });
-    await tidy((work) =>
-      removeBackups(place, finished, (siblings) => listExpired(siblings, finished, spec), work),
-    );
-    return { label: finished, index };
+    await tidy((work) => remove(place, finished, (siblings) => listExpired(siblings, finished, spec), work));
+    garbage.hasFailed = index.missing.length > 0;
+    return { label: finished, index, warning: notes[0] };
   } finally {
     await settled;
     // Prunes even after a failure, because the data of failed runs may be what fills the destination.
-    if (chosen?.isNew === false && !signal.aborted)
+    if (chosen?.isNew === false && (garbage.hasRemoved || garbage.hasFailed) && !signal.aborted)
       await tidy(async (work) => report('pruning').then(() => repository?.prune(work)));
   }
 }
@@ -94,24 +123,29 @@ function finishLabel(label: BackupLabel, { store, items, missing }: BackupIndex)
   const state = listMissing({ items, missing }).length === 0 ? 'Complete' : 'Partial';
   const captures = items.filter(({ kind }) => kind !== 'Image').map(({ capture }) => capture);
   const { consistency } = captures.length === 0 ? {} : combineCaptures(captures);
-  return { ...label, state, sizeBytes, addedBytes, consistency };
+  const format = items.some(({ restic }) => restic?.pieces !== undefined)
+    ? labelFormats.Pieces
+    : label.format;
+  return { ...label, format, state, sizeBytes, addedBytes, consistency };
 }
 
 /**
  * Removes the backups that `choose` picks from `current`'s schedule, and the repositories that only they use. A backup's
  * summary file goes last, so that the next run can finish an interrupted removal. Repositories that stay need a later prune.
+ * Returns whether there were any.
  */
 async function removeBackups(
   place: RepositoryPlace,
   current: BackupLabel,
   choose: (siblings: readonly BackupLabel[]) => readonly BackupLabel[],
   work: Work,
-): Promise<void> {
+): Promise<boolean> {
   const { backupStore } = place;
   const { signal, onProgress } = work;
   const labels = await listBackups(backupStore, signal);
   const chosen = choose(listSiblings(labels, current));
   const remaining = [current, ...labels.filter((one) => !chosen.includes(one))];
+  const listShared = ({ imageSnapshots = [] }: BackupLabel): readonly string[] => imageSnapshots;
   const directoryOf = ({ id }: BackupLabel): BackupDirectory => new BackupDirectory(backupStore, id);
   for (const one of chosen) await directoryOf(one).invalidate(one, signal);
   for (const [name, users] of Map.groupBy(chosen, ({ repository }) => repository)) {
@@ -124,10 +158,12 @@ async function removeBackups(
       await repository.forget(
         users.map(({ id }) => id),
         work,
+        { also: users.flatMap(listShared), kept: remaining.flatMap(listShared) },
       );
   }
   for (const one of chosen) {
     await directoryOf(one).remove(signal);
     onProgress?.();
   }
+  return chosen.length > 0;
 }

@@ -1,6 +1,6 @@
 import { buffer } from 'node:stream/consumers';
 import { backupLabel } from '../api/cluster/backup.ts';
-import { humanizeBytes } from '../api/formats/quantity.ts';
+import { type Amount, createProgressMeter } from '../api/formats/progress.ts';
 import type { Instance } from '../api/generated/instance.ts';
 import { images, instances, profiles, snapshots, storageVolumes } from '../api/generated/resources.ts';
 import type { Snapshot } from '../api/generated/snapshot.ts';
@@ -40,9 +40,11 @@ export interface BackupOrder {
 export interface TakenBackup {
   readonly label: BackupLabel;
   readonly index: BackupIndex;
+  /** What the operator must know although the backup is sound. */
+  readonly warning?: string | undefined;
 }
 
-const reportEveryMs = 10_000;
+const reportEveryMs = 3_000;
 
 /** Saves the store and each disk. A disk or image that fails is listed as missing in the index; other failures reject. */
 export async function takeBackup(
@@ -182,16 +184,17 @@ async function save(
 ): Promise<BackupItem> {
   if (captured instanceof Error) throw captured;
   const cancelled = new AbortController();
-  let readBytes = 0;
+  const describe = createProgressMeter(clock, 'read');
+  let amount: Amount = { doneBytes: 0 };
   const show = (): void =>
-    void report(`${doing}, ${humanizeBytes(readBytes)}`).catch((error: unknown) => cancelled.abort(error));
+    void report(`${doing}, ${describe(amount)}`).catch((error: unknown) => cancelled.abort(error));
   const saved = await whileMoving(
     clock,
     (moved, until) =>
       writer.saveItem(one, captured?.snapshot, {
         signal: until,
-        onProgress(sizeBytes = readBytes) {
-          readBytes = sizeBytes;
+        onProgress(doneBytes = amount.doneBytes, totalBytes = amount.totalBytes) {
+          amount = { doneBytes, totalBytes };
           moved();
         },
       }),

@@ -1,4 +1,7 @@
 import { open, rm } from 'node:fs/promises';
+import { formatAge } from '../api/formats/human-age.ts';
+import { systemClock } from '../base/clock.ts';
+import { repeat } from '../base/repeat.ts';
 import { renameDurably } from '../base/replace-file.ts';
 import { systemCodeOf } from '../base/system-code-of.ts';
 import { exportArchive, type ExportOrder } from '../export/export-archive.ts';
@@ -73,8 +76,16 @@ async function download(
         ? exportArchive(asClient(connection), { ...order, spoolDirectory: findScratchDirectory() })
         : await sendContent(endpoint, { method: 'GET', path: `${path}?${query}` }, signal);
     let sizeBytes = 0;
+    let receivedMs = performance.now();
+    // A disk is packed before its first byte is sent, because its entry begins with its size.
+    const showPacking = (): void => {
+      const seconds = (performance.now() - receivedMs) / 1_000;
+      if (seconds > 2) progress.show(`Packing a disk, for ${formatAge(seconds)} so far`);
+    };
+    using _timer = { [Symbol.dispose]: repeat(systemClock, () => 1_000, showPacking) };
     for await (const chunk of content) {
       await file.appendFile(chunk);
+      receivedMs = performance.now();
       progress.show(`Downloading: ${Math.floor((sizeBytes += chunk.length) / 1024 ** 2)} MiB`);
     }
     await file.sync();

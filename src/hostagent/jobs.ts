@@ -74,6 +74,9 @@ interface Job {
   failure?: { readonly error: unknown; retryAtMs?: number };
 }
 
+export const queuedMessage = 'queued behind other work on its member';
+/** A shorter wait is not worth a status write. */
+export const queuedAfterMs = 2_000;
 const paceMs = 1_000;
 const firstPauseMs = 200;
 const longestPauseMs = 30_000;
@@ -108,7 +111,12 @@ export function createJobs(options: JobsOptions): Jobs {
     const { on, alsoOn = [] } = request;
     const signal = AbortSignal.any([stop, job.controller.signal]);
     try {
-      using _turn = await waitForTurn(request, signal);
+      const cancelNotice = clock?.after(
+        queuedAfterMs,
+        () => (job.progress = `${job.doing}: ${queuedMessage}`),
+      );
+      using _turn = await waitForTurn(request, signal).finally(cancelNotice);
+      job.progress = job.doing;
       await work((progress) => {
         job.progress = `${job.doing}: ${progress}`;
       }, signal);

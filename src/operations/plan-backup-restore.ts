@@ -88,7 +88,8 @@ function planCleanup({ operation: { status = {} }, restore, nowMs }: RestoreFact
 
 function describeProgress({ status }: BackupRestore): string {
   if (status?.phase !== 'Running') return 'waiting for the restore to start';
-  return `restoring${status.progress === undefined ? '' : `, ${status.progress} done`}`;
+  const done = status.progress === undefined ? [] : `${status.progress} done`;
+  return ['restoring', done, status.reading ?? []].flat().join(', ');
 }
 
 /**

@@ -233,7 +233,7 @@ async function writeStatus(
       stored.status?.attempts !== claimed.status?.attempts
     )
       throw new Error('another member has taken over the restore');
-    const status = { ...structuredClone(stored.status), ...fields };
+    const status = { ...structuredClone(stored.status), reading: undefined, ...fields };
     const text = { reason, message: briefLine(message, 2_000) };
     const isSuccess = fields.phase === 'Succeeded';
     setCondition(

@@ -96,7 +96,7 @@ export async function undoRefill(
     // An Image has no `status.recovery`.
     if (disk !== undefined)
       await update(own, disk, ({ status }) =>
-        status?.recovery?.digest === item.digest ? { status: { recovery: null } } : undefined,
+        status?.recovery?.backup === job.restore.spec.backup ? { status: { recovery: null } } : undefined,
       );
   }
 }

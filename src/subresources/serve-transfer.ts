@@ -147,7 +147,9 @@ function requireLinkedFetch({ query, user }: SubresourceRequest, admit: Admit): 
   const call = query.has('machine') ? undefined : readCall(query);
   if (
     call === undefined ||
-    !['archive', 'blocks', 'files', 'state', 'subvolumes', 'survey'].includes(call.kind)
+    !['archive', 'blocks', 'files', 'fingerprints', 'size', 'state', 'subvolumes', 'survey'].includes(
+      call.kind,
+    )
   )
     throw apiError('Forbidden', 'a linked cluster may fetch only the files of a snapshot');
   if ('rights' in call && call.rights === 'hostRoot')

@@ -16,6 +16,7 @@ import {
   type VolumeSource,
 } from '../../src/hostagent/transfer/volume-transfer.ts';
 import { describeBlockDriver } from '../support/contracts/block-driver-contract.ts';
+import { describeIncremental } from '../support/contracts/incremental-contract.ts';
 import { describeMachineDisk } from '../support/contracts/machine-disk-contract.ts';
 import { describeRawDisk, findDiskOf, useDisk } from '../support/contracts/raw-disk-contract.ts';
 import { describeStorageDriver } from '../support/contracts/storage-driver-contract.ts';
@@ -123,11 +124,13 @@ function describeTransfers(): void {
   const [here, there] = [() => open('here'), () => open('there')];
   const directory = () => open('folder', {}, guest.host.storage.dir);
   before(async () => {
-    for (const end of [here, there, directory]) await end().apply(createPool);
+    run('modprobe fuse');
+    for (const end of [here, there, directory]) await end().apply({ ...createPool, sizeBytes: 512 * mib });
   });
   describeMachineDisk('zfs', here);
   describeRawDisk('zfs', here, directory);
   describeTransfer('zfs to zfs', here, there);
+  describeIncremental('zfs', here, there);
   describeTransfer('zfs to dir', here, directory);
   describeTransfer('dir to zfs', directory, there);
   // See the limits in docs/how-to/zfs.md.

@@ -18,6 +18,7 @@ const features = {
   servingCondition: { level: 5, summary: 'the condition Serving' },
   snapshotSettings: { level: 5, summary: "snapshots that record an instance's settings" },
   trash: { level: 5, summary: 'the trash' },
+  changeTracking: { level: 6, summary: 'backups and copies that read only what has changed' },
   degradedCondition: { level: 6, summary: 'the condition Degraded' },
   templateRenames: { level: 6, summary: "renames in an InstanceSet's template" },
   trashSwaps: { level: 6, summary: 'swapping a disk with the trash, and strays in the trash' },

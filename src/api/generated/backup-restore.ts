@@ -173,9 +173,9 @@ export interface BackupRestoreItem {
    */
   uid: string;
   /**
-   * The digest of the unencrypted content, which the member verifies.
+   * The digest of the unencrypted content, which the member verifies. A disk in pieces has none; its reader verifies it.
    */
-  digest: string;
+  digest?: string | undefined;
   /**
    * The type of the instance or image. Default container.
    */
@@ -197,6 +197,10 @@ export interface BackupRestoreStatus {
    * The number of finished items and of all items, such as 3/7.
    */
   progress?: string | undefined;
+  /**
+   * While a member reads a disk from the backup, how much it has read, and the time left.
+   */
+  reading?: string | undefined;
   requester?: BackupRestoreStatusRequester | undefined;
   /**
    * The member that carries out the restore.

@@ -1732,6 +1732,10 @@ export interface InstanceStatusStandby {
    * The StoragePool of the root disk on that member.
    */
   pool: string;
+  /**
+   * How much of the next copy has arrived, and the time left. Absent unless that takes over five seconds.
+   */
+  progress?: string | undefined;
   former?: InstanceStatusStandbyFormer | undefined;
   /**
    * Why that member could not fetch the next copy.

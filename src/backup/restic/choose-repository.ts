@@ -11,6 +11,8 @@ export interface ChosenRepository {
   /** Why the previous repository cannot be used. */
   readonly damage: string | undefined;
   readonly checkedPart?: number;
+  /** The schedule's last finished backup, unless the repository is new. */
+  readonly last?: BackupLabel | undefined;
 }
 
 /** Each backup reads one part of the repository's data again, in turn. */
@@ -37,7 +39,7 @@ export async function chooseRepository(
     const repository = new Repository(place, name);
     await repository.files.takeOver(work.signal);
     const found = await repository.findDamage([checkedPart, parts], work);
-    if (found === undefined) return { name, isNew: false, checkedPart, damage };
+    if (found === undefined) return { name, isNew: false, checkedPart, damage, last };
     // An interrupted run may not have created its repository.
     if (name === last?.repository) damage = `${name} is damaged: ${found}`;
   }

@@ -18,6 +18,8 @@ export interface Launch {
   readonly serve: RequestListener;
   /** Holds the cache and temporary files. Without it, nothing is cached. */
   readonly workDirectory?: string | undefined;
+  /** A command that mounts `directory` and then runs its further arguments. The jail has the directory under its last name. */
+  readonly mounter?: { readonly words: readonly string[]; readonly directory: string } | undefined;
 }
 
 const jailPort = 8_000;
@@ -57,7 +59,7 @@ export async function findRestic(): Promise<string> {
 
 async function launchJailed(
   program: string,
-  { args, password, serve, workDirectory }: Launch,
+  { args, password, serve, workDirectory, mounter }: Launch,
   server: Server,
   stack: AsyncDisposableStack,
 ): Promise<ResticProcess> {
@@ -79,13 +81,14 @@ async function launchJailed(
   const words = [
     ...describeJail(resticUser),
     ...[`--disk=${disk}`, `--etc=${etc}`, `--door=${jailPort}`, `--program=${program}`],
+    ...(mounter === undefined ? [] : [`--show=${mounter.directory}`]),
     ...['--', 'env', 'TMPDIR=/disk', 'HOME=/disk', '/program', `--repo=rest:http://127.0.0.1:${jailPort}/`],
     ...[
       '--password-file=/etc/password',
       ...(workDirectory === undefined ? ['--no-cache'] : ['--cache-dir=/disk/restic', '--cleanup-cache']),
     ],
   ];
-  return spawn('nice', [...words, ...args], { env: jailEnvironment });
+  return spawn('nice', [...(mounter?.words ?? []), ...words, ...args], { env: jailEnvironment });
 }
 
 /** Other users can connect to the loopback port, so the URL has a secret, which only restic's environment holds. */

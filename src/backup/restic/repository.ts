@@ -1,10 +1,12 @@
+import { basename } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { isDeepStrictEqual } from 'node:util';
 import type { BackupStore, Chunks } from '../backup-store.ts';
 import type { BackupKey } from '../encryption.ts';
+import type { Launch } from './launch-restic.ts';
 import { RepositoryFiles } from './repository-files.ts';
 import { MissingFileError, RestSession, type Access } from './rest-session.ts';
-import { ResticError, runRestic } from './run-restic.ts';
+import { ResticError, runRestic, type ResticCommand } from './run-restic.ts';
 
 export interface RepositoryPlace {
   readonly backupStore: BackupStore;
@@ -17,6 +19,22 @@ export interface RepositoryPlace {
 export interface Work {
   readonly signal: AbortSignal;
   readonly onProgress?: (() => void) | undefined;
+}
+
+interface SnapshotTags {
+  readonly backup: string;
+  readonly host: string;
+  readonly parent?: string | undefined;
+}
+
+interface Saved {
+  readonly snapshot: string;
+  readonly addedBytes: number;
+}
+
+interface Started {
+  readonly session: RestSession;
+  readonly output: Chunks;
 }
 
 /** The documented password of backups without an encryption key, because restic requires one. */
@@ -46,24 +64,22 @@ export class Repository {
   }
 
   async save(
-    { file, backup, host }: { readonly file: string; readonly backup: string; readonly host: string },
+    { file, ...tags }: SnapshotTags & { readonly file: string },
     input: Chunks,
     work: Work,
-  ): Promise<{ readonly snapshot: string; readonly addedBytes: number }> {
-    // --force skips the search for a parent snapshot, which reads every snapshot and is useless for a backup from stdin.
-    const flags = [
-      '--quiet',
-      '--force',
-      '--stdin',
-      `--stdin-filename=${file}`,
-      `--tag=${backup}`,
-      `--host=${host}`,
-    ];
-    const { session, output } = this.#start('append', ['backup', ...flags], work, input);
+  ): Promise<Saved> {
+    const args = [...listBackupArgs(tags), '--stdin', `--stdin-filename=${file}`];
+    const { session, output } = this.#start('append', args, work, { input });
     await text(output);
     const { snapshot, addedBytes } = session;
     if (snapshot === undefined) throw new Error('restic wrote no snapshot');
     return { snapshot, addedBytes };
+  }
+
+  /** Saves a directory, and reads only the files whose size or mtime differs in the parent. The output is the mounter's. */
+  saveMounted(tags: SnapshotTags, mounter: NonNullable<Launch['mounter']>, work: Work): Started {
+    const args = [...listBackupArgs(tags), '--ignore-inode', `/${basename(mounter.directory)}`];
+    return this.#start('append', args, work, { mounter });
   }
 
   /** Takes no lock, so that read-only access is enough. If a prune moves the data meanwhile, it reads again. */
@@ -101,22 +117,32 @@ export class Repository {
     }
   }
 
-  async requireSnapshots(ids: readonly string[], { signal }: Work): Promise<void> {
-    const present = new Set((await this.files.list('snapshots', signal)).map(({ name }) => name));
+  async listSnapshots({ signal }: Work): Promise<ReadonlySet<string>> {
+    return new Set((await this.files.list('snapshots', signal)).map(({ name }) => name));
+  }
+
+  async requireSnapshots(ids: readonly string[], work: Work): Promise<void> {
+    const present = await this.listSnapshots(work);
     const lost = ids.find((id) => !present.has(id));
     if (lost !== undefined)
       throw new MissingFileError(`${this.files.describe({ type: 'snapshots', name: lost })} is missing`);
   }
 
-  /** Removes the snapshots of these backups. Their data remains until a prune. */
-  async forget(backups: readonly string[], work: Work): Promise<void> {
+  /** Removes the snapshots of these backups and those in `also`, except those in `kept`. Their data remains until a prune. */
+  async forget(
+    backups: readonly string[],
+    work: Work,
+    { also = [], kept = [] }: Partial<Record<'also' | 'kept', readonly string[]>> = {},
+  ): Promise<void> {
     if (backups.length === 0) return;
     const listing = await this.#run(
       'read',
       ['snapshots', '--json', ...backups.map((id) => `--tag=${id}`)],
       work,
     );
-    const ids = (JSON.parse(listing) as readonly { readonly id: string }[]).map(({ id }) => id); // restic's documented output
+    const tagged = (JSON.parse(listing) as readonly { readonly id: string }[]).map(({ id }) => id); // restic's documented output
+    const unused = new Set([...tagged, ...also]).difference(new Set(kept));
+    const ids = [...unused.intersection(await this.listSnapshots(work))];
     for (let start = 0; start < ids.length; start += forgetAtOnce)
       await this.#run('prune', ['forget', '--quiet', '--', ...ids.slice(start, start + forgetAtOnce)], work);
   }
@@ -136,8 +162,8 @@ export class Repository {
     access: Access,
     words: readonly string[],
     { signal, onProgress = () => undefined }: Work,
-    input?: Chunks,
-  ) {
+    source: Pick<ResticCommand, 'input' | 'mounter'> = {},
+  ): Started {
     const { key, workDirectory } = this.#place;
     const session = new RestSession(this.files, access, onProgress);
     const args = access === 'read' ? ['--no-lock', ...words] : words;
@@ -146,9 +172,23 @@ export class Repository {
     const cache = access === 'read' ? undefined : workDirectory;
     return {
       session,
-      output: runRestic({ files: this.files, session, args, password, workDirectory: cache, input }, signal),
+      output: runRestic(
+        { files: this.files, session, args, password, workDirectory: cache, ...source },
+        signal,
+      ),
     };
   }
+}
+
+function listBackupArgs({ backup, host, parent }: SnapshotTags): readonly string[] {
+  // --force skips the search for a parent, which reads every snapshot.
+  return [
+    'backup',
+    '--quiet',
+    parent === undefined ? '--force' : `--parent=${parent}`,
+    `--tag=${backup}`,
+    `--host=${host}`,
+  ];
 }
 
 function isDamage(error: unknown): error is Error {

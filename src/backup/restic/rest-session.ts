@@ -1,5 +1,6 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { ByteRange } from '../backup-store.ts';
+import { PackCache } from './pack-cache.ts';
 import type { FileType, RepositoryFile, RepositoryFiles } from './repository-files.ts';
 
 /** What a command may do to the repository. `append` can remove only its own locks. */
@@ -24,11 +25,13 @@ export class RestSession {
   addedBytes = 0;
   readonly #listedLocks = new Map<string, readonly Uint8Array[]>();
   readonly #files: RepositoryFiles;
+  readonly #packs: PackCache;
   readonly #access: Access;
   readonly #onProgress: () => void;
 
   constructor(files: RepositoryFiles, access: Access, onProgress: () => void) {
     this.#files = files;
+    this.#packs = new PackCache(files);
     this.#access = access;
     this.#onProgress = onProgress;
   }
@@ -74,7 +77,7 @@ export class RestSession {
   ): Promise<void> {
     const listed =
       file.type === 'locks' && range === undefined ? this.#listedLocks.get(file.name) : undefined;
-    const chunks = listed ?? (await this.#files.open(file, signal, range));
+    const chunks = listed ?? (await this.#packs.open(file, signal, range));
     if (chunks === undefined && this.#access !== 'create' && ['config', 'data', 'index'].includes(file.type))
       throw new MissingFileError(`${this.#files.describe(file)} is missing`);
     if (chunks === undefined) return void response.writeHead(404).end();

@@ -15,12 +15,12 @@ export interface Saving {
 
 export interface Transfer {
   readonly signal: AbortSignal;
-  /** Called whenever data moves, with the bytes read so far if they are known. */
-  readonly onProgress: (sizeBytes?: number) => void;
+  /** Called whenever data moves, with the bytes read so far and in all, if they are known. */
+  readonly onProgress: (sizeBytes?: number, totalBytes?: number) => void;
 }
 
 /** The largest header that goes into the index, whose size is limited. An image's templates can make a header large. */
-const maxHeadBytes = 32 * 1024;
+export const maxHeadBytes = 32 * 1024;
 
 export async function saveContent(
   repository: Repository,

@@ -5,6 +5,7 @@ import { plainLine } from '../../base/plain-line.ts';
 import { watchUntil } from '../../runtime/watch-until.ts';
 import type { ClusterConnection } from '../shared/cluster-connection.ts';
 import type { WaitFlags } from '../program/flags.ts';
+import { noteOnInterrupt } from '../shared/interrupt-note.ts';
 import { openProgressLine } from '../shared/progress-line.ts';
 import { getSchedule, createOnlineCheck } from './schedules.ts';
 
@@ -24,6 +25,9 @@ export async function runDrill(
   if (patched.spec.drill === undefined)
     throw new Error('this cluster does not support drills; upgrade all members first');
   if (wait === false) return;
+  using _ = noteOnInterrupt(
+    'the drill continues in the cluster; only deleting the schedule cancels it, which keeps its backups',
+  );
   using line = openProgressLine();
   const requireOnline = createOnlineCheck(connection, 'drill');
   const finished = await watchUntil(connection, backupSchedules, { name }, async (seen) => {

@@ -3,6 +3,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { isApiError } from '../../api/api-error.ts';
 import { isRestoreFinished } from '../../api/cluster/backup.ts';
 import { findCondition } from '../../api/conditions.ts';
+import { withReports } from '../../api/formats/progress.ts';
 import { humanizeBytes } from '../../api/formats/quantity.ts';
 import type { BackupRestore, BackupRestoreSpec } from '../../api/generated/backup-restore.ts';
 import { backupRestores, images } from '../../api/generated/resources.ts';
@@ -11,12 +12,15 @@ import { readyCondition } from '../../api/report-condition.ts';
 import type { ObjectName } from '../../api/resource.ts';
 import { nameSubject, type BackupItem } from '../../backup/backup-index.ts';
 import type { OpenedBackup } from '../../backup/open-backup.ts';
+import { batchChunks } from '../../base/batch-chunks.ts';
 import { systemClock } from '../../base/clock.ts';
 import { describeError } from '../../base/describe-error.ts';
 import { uploadDisk } from '../../restore/apply/stage-disk.ts';
 import { retryDuringElection } from '../../runtime/retry-during-election.ts';
 import { watchUntil } from '../../runtime/watch-until.ts';
 import type { ClusterConnection } from '../shared/cluster-connection.ts';
+import { noteOnInterrupt } from '../shared/interrupt-note.ts';
+import { openQuietProgress } from '../shared/progress-line.ts';
 
 const quietMs = 5_000;
 const results: Readonly<Record<string, string>> = {
@@ -47,6 +51,11 @@ export async function followRestore(
 ): Promise<BackupRestore> {
   using stack = new DisposableStack();
   const { signal } = stack.adopt(new AbortController(), (one) => one.abort());
+  stack.use(
+    noteOnInterrupt(
+      `the restore goes on if you run this command again within five minutes; "kubectl delete backuprestore ${metadata.name}" cancels it`,
+    ),
+  );
   const namespace = spec.to?.namespace ?? spec.of?.namespace ?? systemNamespace;
   const items = new Map(backup.index.items.map((item) => [item.uid, item]));
   const [printed, sent] = [new Set<string>(), new Set<string>()];
@@ -86,12 +95,15 @@ async function uploadItem(
   item: BackupItem,
 ): Promise<void> {
   console.error(`${nameSubject(item)}: sending ${humanizeBytes(item.sizeBytes)}`);
+  using line = openQuietProgress();
+  const amount = { verb: 'sent', totalBytes: item.sizeBytes };
+  const show = (progress: string): void => line.show(`${nameSubject(item)}: ${progress}`);
   await retryDuringElection(() =>
     uploadDisk(
       { endpoint, signal },
       { metadata: name },
       item.metadataBytes ?? 0,
-      directory.read(item, signal),
+      batchChunks(withReports(systemClock, directory.read(item, signal), amount, show)),
     ),
   ).catch(async (error: unknown) => {
     // A Conflict means that the content has been or is being uploaded: by an attempt whose response was lost, or by a

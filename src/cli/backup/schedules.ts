@@ -21,6 +21,7 @@ import { watchUntil } from '../../runtime/watch-until.ts';
 import type { ClusterConnection } from '../shared/cluster-connection.ts';
 import { getMember } from '../cluster/shared/member-access.ts';
 import type { WaitFlags } from '../program/flags.ts';
+import { noteOnInterrupt } from '../shared/interrupt-note.ts';
 import { openProgressLine } from '../shared/progress-line.ts';
 import { UsageError } from '../../base/usage-error.ts';
 
@@ -168,7 +169,12 @@ export async function runSchedule(
   const run = randomBytes(6).toString('hex');
   await change(connection, name, { run });
   if (wait === false) return;
+  using _ = noteOnInterrupt(
+    'the backup continues in the cluster; only deleting the schedule cancels it, which keeps its earlier backups',
+  );
   using line = openProgressLine();
+  const startMs = performance.now();
+  const queuedAfterMs = 5_000;
   const requireOnline = createOnlineCheck(connection, 'backup');
   const finished = await watchUntil(connection, backupSchedules, { name }, async (seen) => {
     const { spec, status: { request, running, lastRun } = {} } =
@@ -176,7 +182,10 @@ export async function runSchedule(
     // Compare with the current `spec.run`, so that a run that another user has requested since also ends the wait.
     if (request === spec.run && running === undefined && lastRun !== undefined) return lastRun;
     await requireOnline(spec.member);
-    if (running !== undefined) line.show(`${running.id}: ${running.message ?? ''}`);
+    const queued = request === spec.run ? '' : 'queued behind ';
+    if (running !== undefined) line.show(`${queued}${running.id}: ${running.message ?? ''}`);
+    else if (performance.now() - startMs > queuedAfterMs)
+      line.show('queued behind the backups of other schedules');
     return undefined;
   });
   line.clear();

@@ -10,6 +10,7 @@ import { reviewMaintenance } from '../../runtime/review-maintenance.ts';
 import { watchUntil } from '../../runtime/watch-until.ts';
 import { confirm } from '../shared/ask.ts';
 import type { ClusterConnection } from '../shared/cluster-connection.ts';
+import { noteContinuing } from '../shared/interrupt-note.ts';
 import { getMember } from './shared/member-access.ts';
 import type { WaitFlags } from '../program/flags.ts';
 import { openProgressLine } from '../shared/progress-line.ts';
@@ -118,6 +119,10 @@ async function approve(
 
 /** Follows the progress. The cluster does the work, and continues if this program exits. */
 async function follow(connection: ClusterConnection, { metadata: { name }, spec }: Member): Promise<void> {
+  using _ =
+    spec.evacuated === true
+      ? noteContinuing('the evacuation', `muster cluster restore ${name}`)
+      : noteContinuing('the return', `muster cluster restore ${name} --action skip`);
   using line = openProgressLine();
   let total = 1;
   await watchUntil(connection, members, { name }, async (seen) => {
@@ -141,5 +146,7 @@ async function follow(connection: ClusterConnection, { metadata: { name }, spec 
 function describeProgress({ evacuation, message = '' }: MemberStatus, total: number): string {
   const { remaining = 0, instances: [first] = [] } = evacuation ?? {};
   if (first === undefined) return message;
-  return `${Math.floor((100 * (total - remaining)) / total)} %, ${remaining} left; ${first.name}: ${first.message ?? 'starting'}`;
+  // With one instance, the bar shows the copy of its disk.
+  const share = total === 1 ? '' : `${Math.floor((100 * (total - remaining)) / total)} %, `;
+  return `${share}${remaining} left; ${first.name}: ${first.message ?? 'starting'}`;
 }

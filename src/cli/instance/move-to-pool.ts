@@ -6,6 +6,7 @@ import { isCreatedOn } from '../../api/is-created-on.ts';
 import { isSharedDriver } from '../../api/storage/is-shared-driver.ts';
 import { mergeDiff } from '../../runtime/commit.ts';
 import type { ClusterConnection } from '../shared/cluster-connection.ts';
+import { noteOnInterrupt } from '../shared/interrupt-note.ts';
 import { choosePlace } from './shared/choose-place.ts';
 import { listIfAllowed } from './shared/require-existing.ts';
 import { waitForInstance } from './shared/wait-for-instance.ts';
@@ -26,6 +27,9 @@ export async function moveToPool(
   const patch = (spec: unknown) => clusterApi.mergePatch(instances, instance.metadata, { spec }, {}, signal);
   const changed = await patch({ devices, moveToPool: pool });
   if (wait === false) return;
+  using _ = noteOnInterrupt(
+    `the move of ${name} continues in the cluster; to undo it, move it back with --storage`,
+  );
   const moved = await waitForInstance(connection, changed, { evaluate: evaluateMove, done: 'has moved' });
   if (moved === undefined) throw new Error(`${name} was deleted while this command waited for it`);
   const failure = findFailure(moved);

@@ -3,6 +3,7 @@ import { instances, members } from '../../api/generated/resources.ts';
 import { buildCancelPatch, isHandedOver } from '../../api/placement/move.ts';
 import { readMoveBlocker, isAtTarget, describeMoveProgress } from '../../api/placement/move-target.ts';
 import type { ClusterConnection } from '../shared/cluster-connection.ts';
+import { noteContinuing } from '../shared/interrupt-note.ts';
 import { choosePlace, type PlaceFlags } from './shared/choose-place.ts';
 import { getInstance } from './shared/instance-access.ts';
 import { classifyProgress } from '../../api/instance/instance-progress.ts';
@@ -139,6 +140,7 @@ async function waitForHandOver(
   { metadata: { name, uid } }: Instance,
   target: string,
 ): Promise<string> {
+  using _ = noteContinuing(`the move of ${name}`, `muster move ${name} --cancel -n ${connection.namespace}`);
   using line = openProgressLine();
   return await watchUntil(connection, instances, { namespace: connection.namespace, name }, (instance) => {
     if (instance === undefined || instance.metadata.uid !== uid)

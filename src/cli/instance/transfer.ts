@@ -3,6 +3,7 @@ import { transfers } from '../../api/generated/resources.ts';
 import type { Transfer, TransferSpec } from '../../api/generated/transfer.ts';
 import { findCondition } from '../../api/conditions.ts';
 import type { ClusterConnection } from '../shared/cluster-connection.ts';
+import { noteContinuing } from '../shared/interrupt-note.ts';
 import { getInstance } from './shared/instance-access.ts';
 import { warnOfGit } from './shared/warn-of-git.ts';
 import type { WaitFlags } from '../program/flags.ts';
@@ -133,6 +134,10 @@ export async function carryOut(
 async function seeThrough(connection: ClusterConnection, created: Transfer): Promise<void> {
   const { clusterApi, signal } = connection;
   const { metadata, spec } = created;
+  using _ = noteContinuing(
+    'the transfer',
+    `kubectl delete transfer -n ${metadata.namespace ?? ''} ${metadata.name}`,
+  );
   const { status } = await waitUntil(connection, transfers, created, (seen) =>
     ['Completed', 'Failed'].includes(seen.status?.phase ?? ''),
   );

@@ -10,6 +10,7 @@ import { systemClock } from '../../base/clock.ts';
 import type { ClusterConnection } from '../shared/cluster-connection.ts';
 import { printValue } from '../shared/escape-console.ts';
 import { createObject } from '../shared/create-object.ts';
+import { noteContinuing } from '../shared/interrupt-note.ts';
 import { createListCommand } from '../shared/list-command.ts';
 import { readKeyValues } from '../../lxd/words/key-values.ts';
 import { formatObject, formatObjects, type Column } from '../shared/output.ts';
@@ -164,6 +165,7 @@ export async function runReplicator(
   const request = new Date(systemClock.now()).toISOString();
   const asked = await change(connection, name, { run: { request, restore } });
   if (wait === false) return;
+  using _ = noteContinuing('the run', `muster replicator delete ${name} -n ${connection.namespace}`);
   const { status } = await waitUntil(
     connection,
     replicators,

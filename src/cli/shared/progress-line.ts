@@ -22,6 +22,7 @@ const eraseLine = '\r\u001b[K';
 
 export function openProgressLine(output: Output = process.stderr): ProgressLine {
   let shown = '';
+  let shownMs = 0;
   const clear = (): void => {
     if (output.isTTY !== true || shown === '') return;
     output.write(eraseLine);
@@ -31,9 +32,12 @@ export function openProgressLine(output: Output = process.stderr): ProgressLine 
     show(text) {
       const message = plainLine(text);
       if (message === shown) return;
+      const isSameWork = hasBytes(message) && hasBytes(shown);
+      if (output.isTTY !== true && isSameWork && performance.now() - shownMs < quietLogMs) return;
       shown = message;
+      shownMs = performance.now();
       // A line that wraps cannot be redrawn.
-      const line = `${drawBar(message)}${message}`.slice(0, (output.columns || 80) - 1);
+      const line = fitLine(message, (output.columns || 80) - 1);
       output.write(output.isTTY === true ? `${eraseLine}${line}` : `${message}\n`);
     },
     clear,
@@ -60,6 +64,18 @@ export function openQuietProgress(): Omit<ProgressLine, 'clear'> {
 /** A terminal shows every message, because the line is erased again. A log gets only those that have lasted a while. */
 export function isWorthShowing(stoodMs: number): boolean {
   return process.stderr.isTTY || stoodMs >= quietMs;
+}
+
+/** Such a message changes all the time, so a log gets it at intervals. */
+export function hasBytes(message: string): boolean {
+  return /\dB of |iB of /.test(message);
+}
+
+/** The figures of a copy are at the end of its message, and matter more than the bar. */
+function fitLine(message: string, width: number): string {
+  const line = `${drawBar(message)}${message}`;
+  if (line.length <= width || !hasBytes(message)) return line.slice(0, width);
+  return message.length <= width ? message : `…${message.slice(1 - width)}`;
 }
 
 function drawBar(message: string): string {

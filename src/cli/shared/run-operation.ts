@@ -18,7 +18,8 @@ import type { ClusterConnection } from './cluster-connection.ts';
 import { retryDuringElection } from '../../runtime/retry-during-election.ts';
 import { pollUntil, watchUntil } from '../../runtime/watch-until.ts';
 import type { WaitFlags } from '../program/flags.ts';
-import { isWorthShowing, openProgressLine } from './progress-line.ts';
+import { noteOnInterrupt } from './interrupt-note.ts';
+import { isWorthShowing, openProgressLine, hasBytes } from './progress-line.ts';
 
 type Connection = Pick<ClusterConnection, 'clusterApi' | 'signal'>;
 
@@ -66,7 +67,9 @@ export async function followOperation(
   // A copy that runs in this process cannot outlive the process, so every signal cancels such a copy.
   const isLocal = created.metadata.resourceVersion === undefined;
   using interrupt = deferSignals(!isCopy ? [] : isLocal ? endingSignals : ['SIGINT']);
-  using _ = isCopy ? undefined : noteOnInterrupt(`${of.name}: the cluster continues with it`);
+  using _ = isCopy
+    ? undefined
+    : noteOnInterrupt(`${of.name}: the cluster continues with it${describeCancelling(created)}`);
   using line = openProgressLine();
   let last = { progress: '', sinceMs: performance.now() };
   const evaluate = (operation: Operation): Operation | undefined => {
@@ -75,7 +78,8 @@ export async function followOperation(
     if (progress !== last.progress) last = { progress, sinceMs: performance.now() };
     const stoodMs = performance.now() - last.sinceMs;
     if (isStuck(operation, stoodMs)) throw new Error(`${of.name}: ${progress}; ${describeRest(operation)}`);
-    if (progress !== '' && isWorthShowing(stoodMs)) line.show(`${of.name}: ${progress}`);
+    if (progress !== '' && (isWorthShowing(stoodMs) || hasBytes(progress)))
+      line.show(`${of.name}: ${progress}`);
     return undefined;
   };
   const follow = isLocal ? advanceLocally : watchOperation;
@@ -100,6 +104,12 @@ function isStuck(operation: Operation, stoodMs: number): boolean {
   // `Changed` does not mean blocked: it is the reason only between a cancellation and the controller's next pass.
   const isBlocked = reason !== 'Running' && reason !== 'Changed';
   return status?.outcome === undefined && (isBlocked || (!isSilent && stoodMs > timeoutMs));
+}
+
+function describeCancelling({ metadata: { name, namespace = '', resourceVersion } }: Operation): string {
+  return resourceVersion === undefined
+    ? ''
+    : `; to cancel it, run: kubectl delete operation -n ${namespace} ${name}`;
 }
 
 function describeRest({ metadata: { name, namespace = '', resourceVersion } }: Operation): string {
@@ -182,14 +192,4 @@ export function deferSignals(
     signal: interrupted.signal,
     [Symbol.dispose]: () => names.forEach((name) => process.off(name, note)),
   };
-}
-
-/** Prints a note before Ctrl-C ends the program. */
-function noteOnInterrupt(note: string): Disposable {
-  const onInterrupt = (): void => {
-    console.error(`\nNote: ${note}`);
-    if (process.listenerCount('SIGINT') === 0) process.kill(process.pid, 'SIGINT');
-  };
-  process.prependOnceListener('SIGINT', onInterrupt);
-  return { [Symbol.dispose]: () => void process.off('SIGINT', onInterrupt) };
 }

@@ -6,6 +6,7 @@ import type { ClusterConnection } from '../shared/cluster-connection.ts';
 import { requireNamespace } from '../instance/shared/require-existing.ts';
 import { carryOut, namesLink, transferVolume, type TransferFlags } from '../instance/transfer.ts';
 import { UsageError } from '../../base/usage-error.ts';
+import { noteOnInterrupt } from '../shared/interrupt-note.ts';
 import { getVolume, requireMade, requirePlace } from './volume-access.ts';
 import { waitUntil } from '../shared/wait-until-ready.ts';
 
@@ -71,6 +72,9 @@ async function moveToMember(
   // `spec.member` already names the target, but the volume has followed an instance elsewhere. Clear the field first, because
   // only a change of it moves the volume back.
   if (volume.spec.member === member) await waitFor(await request(undefined), () => true);
+  using _ = noteOnInterrupt(
+    `the move of volume ${name} continues in the cluster; to cancel it, set its spec.member back to ${from ?? 'empty'}`,
+  );
   const isRefused = (seen: StorageVolume): boolean => findPlaced(seen)?.reason === cannotMoveReason;
   const seen = await waitFor(await request(member), (one) => isRefused(one) || one.status?.member === member);
   if (isRefused(seen)) {

@@ -51,9 +51,15 @@ export function createStandbyController(world: World, tools: Tools): Controller 
           : undefined;
       const wanted = written === undefined ? [] : buildSnapshots(world, written, tools.clock.now());
       await reconcileSnapshots(tools, written, wanted, world.indexes.snapshotsByStandby.of(key), signal);
-      return isConcerned(written) ? { recheckMs } : undefined;
+      return isConcerned(written) ? { recheckMs: findRecheckMs(written, tools.clock.now()) } : undefined;
     },
   });
+}
+
+function findRecheckMs({ spec, status }: Instance, nowMs: number): number {
+  const dueInMs =
+    Date.parse(status?.standby?.copy?.at ?? '') + 1_000 * (spec.standby?.everySeconds ?? 0) - nowMs;
+  return dueInMs > 0 ? Math.min(dueInMs, recheckMs) : recheckMs;
 }
 
 function isConcerned(instance: Instance | undefined): instance is Instance {

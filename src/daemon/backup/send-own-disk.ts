@@ -3,25 +3,24 @@ import { backupLabel } from '../../api/cluster/backup.ts';
 import { backupSchedules, snapshots } from '../../api/generated/resources.ts';
 import type { Snapshot } from '../../api/generated/snapshot.ts';
 import { musterGroup } from '../../api/meta.ts';
-import { controllersGroup, defaultNamespace } from '../../api/names.ts';
+import { controllersGroup } from '../../api/names.ts';
 import type { StreamedSubresource } from '../../apiserver/subresources/streamed-subresource.ts';
 import { BackupDirectory } from '../../backup/backup-directory.ts';
-import { nameResticFile, type BackupLabel } from '../../backup/backup-index.ts';
-import type { SendingStatus } from '../../backup/backup-writer.ts';
+import type { BackupLabel } from '../../backup/backup-index.ts';
+import type { SendingStatus, DiskWarning } from '../../backup/backup-writer.ts';
 import { createDirectoryProbe } from '../../backup/directory-probe.ts';
 import { openPlace, type PlaceDeps } from '../../backup/open-place.ts';
 import { findRestic } from '../../backup/restic/launch-restic.ts';
 import { Repository } from '../../backup/restic/repository.ts';
-import { saveContent } from '../../backup/restic/save-content.ts';
 import { createDeadline } from '../../base/deadline.ts';
 import { describeError } from '../../base/describe-error.ts';
 import type { Logger } from '../../base/logger.ts';
 import { orAborted } from '../../base/or-aborted.ts';
 import type { ResolvePath } from '../../hostagent/host-paths.ts';
 import type { Host } from '../../hostagent/host.ts';
-import { openSnapshotContent } from '../../hostagent/snapshot/open-content.ts';
 import type { ClusterApi } from '../../runtime/cluster-api.ts';
 import { requireStarted, type ServingDeps } from '../../subresources/forward-request.ts';
+import { saveOwnDisk } from './save-own-disk.ts';
 
 export interface SendingDeps extends ServingDeps<{ readonly host: Host }> {
   /** Authenticates as a controller, which may read the schedule's Secrets. */
@@ -31,7 +30,7 @@ export interface SendingDeps extends ServingDeps<{ readonly host: Host }> {
 }
 
 const reachMs = 20_000;
-const progressEveryMs = 2_000;
+const progressEveryMs = 1_000;
 
 /**
  * `snapshots/backup`: writes a snapshot on this member into the running backup that it was taken for, and streams the progress.
@@ -50,7 +49,7 @@ export function createOwnDiskSender(deps: SendingDeps): StreamedSubresource {
         throw apiError('Forbidden', 'snapshots/backup is for members only');
       const { host } = requireStarted(deps);
       const snapshot = object as unknown as Snapshot; // the API server has validated it
-      const { namespace = defaultNamespace, labels } = snapshot.metadata;
+      const { labels } = snapshot.metadata;
       using deadline = createDeadline(clock, reachMs, 'reaching the destination', signal);
       const reaching = reachBackup(
         { clusterApi, probeDirectory, resolvePath: deps.resolvePath },
@@ -67,24 +66,18 @@ export function createOwnDiskSender(deps: SendingDeps): StreamedSubresource {
       });
       response.writeHead(200, { 'content-type': 'application/x-ndjson' }).flushHeaders();
       const send = (status: SendingStatus): void => void response.write(`${JSON.stringify(status)}\n`);
-      const progress = { sizeBytes: 0, sentMs: clock.monotonicMs() };
-      const onProgress = (sizeBytes = progress.sizeBytes): void => {
-        progress.sizeBytes = sizeBytes;
+      const progress = { sizeBytes: 0, totalBytes: 0, sentMs: clock.monotonicMs() };
+      const onProgress = (sizeBytes = progress.sizeBytes, totalBytes = progress.totalBytes): void => {
+        Object.assign(progress, { sizeBytes, totalBytes });
         if (clock.monotonicMs() - progress.sentMs < progressEveryMs) return;
         progress.sentMs = clock.monotonicMs();
-        send({ sizeBytes });
+        send({ sizeBytes, totalBytes });
       };
       try {
-        const source = await openSnapshotContent(host, clusterApi, { snapshot, packing: 'stable' }, signal);
-        const { metadataBytes } = source;
-        const file = nameResticFile({ ...snapshot.spec.of, namespace });
-        const chunks = await source.open(signal);
-        const saving = saveContent(
-          repository,
-          { label, file, chunks, headBytes: metadataBytes },
-          { signal, onProgress },
-        );
-        send({ saved: { ...(await saving.finally(() => chunks.destroy())), metadataBytes } });
+        const order = { label, repository, warn: (warning: DiskWarning) => send({ warning }) };
+        send({
+          saved: await saveOwnDisk({ clock, clusterApi, host }, snapshot, order, { signal, onProgress }),
+        });
       } catch (error) {
         send({ failure: describeError(error) });
       }

@@ -29,6 +29,7 @@ import type { ClusterApi } from '../../runtime/cluster-api.ts';
 import { createClusterApi } from '../../runtime/create-cluster-api.ts';
 import { runWhileLeading } from '../../runtime/leader-run.ts';
 import { createEventRecorder } from '../../runtime/record-event.ts';
+import { expireHistories } from '../backup/expire-histories.ts';
 import { runBackups } from '../backup/run-backups.ts';
 import { applyOwnManifests } from './apply-own-manifests.ts';
 import { followLevel } from './follow-level.ts';
@@ -219,6 +220,8 @@ function listParts(deps: PartsDeps, signal: AbortSignal): Record<keyof typeof me
       applyOwnManifests(context, { clusterApi, events, revision: () => store.revision }, until),
     ),
     backups: underOwnName((until) => runBackups({ ...lead, member: config.name }, until)),
+    'backup baselines': (until) =>
+      expireHistories({ clock, clusterApi, logger, findHost: () => hostAgent.serving.find()?.host }, until),
     leader: (until) =>
       runWhileLeading(
         {

@@ -1,6 +1,7 @@
 import type { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { collectChunks } from '../../base/collect-chunks.ts';
+import { splitLines } from '../../base/split-lines.ts';
 import type { Command } from './command.ts';
 import { summarizeStderr } from './command-error.ts';
 import { HostError } from './host-error.ts';
@@ -34,6 +35,11 @@ export async function* readCommand(
   }
   const failure = await running.ended;
   if (failure !== undefined) throw failure;
+}
+
+/** Like `readCommand`, for a program of the host that prints short lines. */
+export function readCommandLines(...args: Parameters<typeof readCommand>): AsyncIterable<string> {
+  return splitLines(readCommand(...args));
 }
 
 /**

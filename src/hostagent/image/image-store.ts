@@ -7,6 +7,7 @@ import { buffer } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
 import type { Image } from '../../api/generated/image.ts';
 import { diskHeaderBytes } from '../../api/image/disk-format.ts';
+import { batchChunks } from '../../base/batch-chunks.ts';
 import { systemCodeOf } from '../../base/system-code-of.ts';
 import type { CommandRunner } from '../exec/command.ts';
 import { HostError, hostErrorFrom } from '../exec/host-error.ts';
@@ -263,7 +264,7 @@ async function writeAndDigest(
   await pipeline(
     content,
     async (chunks: AsyncIterable<Buffer>) => {
-      for await (const chunk of chunks) {
+      for await (const chunk of batchChunks(chunks)) {
         checkSize?.(sizeBytes + chunk.length);
         if (spaceBytes < chunk.length) spaceBytes = await findFreeSpace(directory);
         spaceBytes -= chunk.length;

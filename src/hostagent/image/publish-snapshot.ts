@@ -10,6 +10,7 @@ import { HostError } from '../exec/host-error.ts';
 import type { InstanceDisks } from '../instance/disk/instance-disks.ts';
 import type { InstanceRecords } from '../instance/instance-records.ts';
 import { locateSnapshot } from '../snapshot/locate-snapshot.ts';
+import type { SnapshotRef } from '../storage/driver.ts';
 import { describeMetadata } from './describe-metadata.ts';
 import type { ImageSource } from './import-image.ts';
 import type { KeptTemplates } from './template/kept-templates.ts';
@@ -24,13 +25,19 @@ export interface PublishDeps {
   readonly templates: Pick<KeptTemplates, 'find'>;
 }
 
+export interface SnapshotContent extends ImageSource {
+  /** The start of the content. */
+  readonly metadata: Buffer;
+  readonly place: SnapshotRef;
+}
+
 /** Creates an image source from a snapshot on this host, as two files: the metadata and the root file system. */
 export async function publishSnapshot(
   deps: PublishDeps,
   namespace: string,
   name: string,
   idCount?: number,
-): Promise<ImageSource> {
+): Promise<SnapshotContent> {
   const snapshot = deps.snapshots.get(formatKey({ namespace, name }));
   if (snapshot?.spec.of.kind === 'StorageVolume') {
     throw new HostError(
@@ -65,6 +72,8 @@ export async function publishSnapshot(
   });
   return {
     description: `snapshot ${name}`,
+    metadata,
+    place,
     metadataBytes: metadata.length,
     async open(signal) {
       const rootfs = await deps.disks.packSnapshot(pool, place, signal);

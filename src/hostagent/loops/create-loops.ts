@@ -20,6 +20,8 @@ import type { Jobs } from '../jobs.ts';
 import { concernsPartOf } from '../member-part-agent.ts';
 import { followPolicies } from '../network/follow-policies.ts';
 import { createRecordStore } from '../record-store.ts';
+import { createStandbyBases } from '../standby/standby-bases.ts';
+import type { StandbyRecord } from '../standby/standby-records.ts';
 import { createSmartCheck } from '../storage/health/smart-check.ts';
 import { createPoolAgent, type PoolRecord } from '../storage/pool-agent.ts';
 import { createStaleLockCheck } from '../storage/shared/stale-locks.ts';
@@ -53,10 +55,12 @@ export function createLoops(
   const { clock, host, memberName } = given;
   const { places } = host;
   const poolRecords = createRecordStore<PoolRecord>(join(places.records, 'pools'));
+  const standbyRecords = createRecordStore<StandbyRecord>(join(places.records, 'standbys'));
   const toldVolumes = new Map<string, readonly string[]>();
   const isImageKnown = (digest: string): boolean =>
     informers.images.list().some(({ status }) => status?.digest === digest);
   const disks = createInstanceDisks({
+    bases: createStandbyBases(standbyRecords),
     isImageKnown,
     isOrphan: (pool, volume) => toldVolumes.get(pool)?.includes(volume) === true,
     isLockStale: createStaleLockCheck(given),
@@ -166,7 +170,7 @@ export function createLoops(
       records: ofInstances.records,
       wake: (hostName) => addInstance(instanceQueue, hostName),
     }),
-    standbys: createStandbyLoop(deps, informers, disks, ofInstances.records),
+    standbys: createStandbyLoop(deps, informers, disks, ofInstances.records, standbyRecords),
     images: createImageLoop(deps, informers, { ...ofInstances, disks }, importJobs),
     ...createSnapshotLoops(deps, informers, {
       disks,

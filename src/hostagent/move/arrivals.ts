@@ -2,7 +2,14 @@ import type { Clock } from '../../base/clock.ts';
 import { describeError } from '../../base/describe-error.ts';
 import { FairQueue } from '../../base/fair-queue.ts';
 import { isHostError } from '../exec/host-error.ts';
-import { createJobs, type Jobs, type ReportProgress, type Work } from '../jobs.ts';
+import {
+  createJobs,
+  type Jobs,
+  type ReportProgress,
+  type Work,
+  queuedAfterMs,
+  queuedMessage,
+} from '../jobs.ts';
 
 export interface CopyPass {
   /** Identifies one pass of the disk copy. A request with another ID replaces the running pass. */
@@ -93,7 +100,8 @@ export class Arrivals {
     const queue = isLive === true ? this.#live : usual;
     let failingSinceMs = Infinity;
     for (;;) {
-      const worker = await queue.take(namespace, signal);
+      const cancelNotice = clock.after(queuedAfterMs, () => report(queuedMessage));
+      const worker = await queue.take(namespace, signal).finally(cancelNotice);
       const startMs = clock.monotonicMs();
       try {
         using _worker = worker;

@@ -30,6 +30,7 @@ import type { VolumeCopies } from '../volume/volume-copies.ts';
 import type { CopyPass, Arrivals } from './arrivals.ts';
 import { withJoinedVolumes } from './joined-disks.ts';
 import { dropEarlierMachine, receiveLive, requireInputs, type ReceiveLiveDeps } from './receive-live.ts';
+import { repeatWhileShrinking } from './repeat-passes.ts';
 import { claimSpare, removeCopy, type RemoveCopyDeps } from './spare-disk.ts';
 import { shouldRun } from '../../api/instance/should-run.ts';
 
@@ -94,8 +95,12 @@ function describePass(
     namespace: stored.metadata.namespace ?? '',
     isLast,
     isLive: stored.status?.move?.live === true,
-    work: (report, signal) =>
-      (isShared ? makeWay : copy)(deps, { stored, hostName, from, isLast }, report, signal),
+    work(report, signal) {
+      const pass = () =>
+        (isShared ? makeWay : copy)(deps, { stored, hostName, from, isLast }, report, signal);
+      const isChanging = !isLast && stored.status?.pid !== undefined && stored.status.move?.live !== true;
+      return isChanging ? repeatWhileShrinking(deps.clock, pass) : pass();
+    },
     wake: () => deps.wake(hostName),
     async end() {
       // After a handover there is no need to end the transfer, because the source deletes all of its data anyway.
@@ -184,6 +189,7 @@ async function copy(
       offer,
       tag: tagReceiver(memberName),
       isChanging: !isLast,
+      keepsBase: stored.spec.standby !== undefined,
       isLeftOut: isLive,
       isLimited: parts.rootBytes !== undefined,
       sizeBytes: rootSizeOf(parts),

@@ -1,3 +1,4 @@
+import { backupLabel } from '../../api/cluster/backup.ts';
 import { findCondition } from '../../api/conditions.ts';
 import type { Snapshot } from '../../api/generated/snapshot.ts';
 import { findSource } from '../../api/storage/snapshot-source.ts';
@@ -20,7 +21,8 @@ export function locateSnapshot(snapshot: Snapshot): SnapshotRef | undefined {
   const nameOwner = snapshot.spec.of.kind === 'Instance' ? instanceHostName : storageVolumeName;
   const volume = volumeName(nameOwner(namespace, source.name), source.uid);
   const capacity = maxBytes - volume.length - `_${digest}`.length;
-  return { volume, snapshot: `${name.slice(0, capacity)}_${digest}` };
+  const isTracked = snapshot.metadata.labels?.[backupLabel] !== undefined;
+  return { volume, snapshot: `${name.slice(0, capacity)}_${digest}`, ...(isTracked && { isTracked }) };
 }
 
 /** Whether the snapshot is missing from its pool, as it is after a healing from a standby copy. */

@@ -6,8 +6,7 @@ import type { ClusterApi } from '../../runtime/cluster-api.ts';
 import { HostError } from '../exec/host-error.ts';
 import type { Host } from '../host.ts';
 import { describeMetadata } from '../image/describe-metadata.ts';
-import type { ImageSource } from '../image/import-image.ts';
-import { publishSnapshot } from '../image/publish-snapshot.ts';
+import { publishSnapshot, type SnapshotContent } from '../image/publish-snapshot.ts';
 import { createKeptTemplates } from '../image/template/kept-templates.ts';
 import type { InstanceRecord } from '../instance/instance-records.ts';
 import { createRecordStore } from '../record-store.ts';
@@ -24,7 +23,7 @@ export async function openSnapshotContent(
   clusterApi: Pick<ClusterApi, 'get'>,
   { snapshot, packing }: { readonly snapshot: Snapshot; readonly packing: Packing },
   signal: AbortSignal,
-): Promise<ImageSource & { readonly idCount?: number | undefined }> {
+): Promise<SnapshotContent & { readonly idCount?: number | undefined }> {
   if (snapshot.spec.of.kind === 'StorageVolume')
     return openVolumeContent({ places, storage }, snapshot, packing);
   const pools = createRecordStore<PoolRecord>(join(places.records, 'pools'));
@@ -76,7 +75,7 @@ async function openVolumeContent(
   host: Pick<Host, 'places' | 'storage'>,
   snapshot: Snapshot,
   packing: Packing,
-): Promise<ImageSource> {
+): Promise<SnapshotContent> {
   const description = `snapshot ${snapshot.metadata.name}`;
   const place = locateSnapshot(snapshot);
   if (place === undefined) throw new HostError('NotFound', `packing ${description}: it has not been taken`);
@@ -90,6 +89,8 @@ async function openVolumeContent(
   const metadata = describeMetadata({ architecture: machine(), createdAtMs, properties: { description } });
   return {
     description,
+    metadata,
+    place,
     metadataBytes: metadata.length,
     async open(signal) {
       const files = await pack(pool, place, signal, packing);

@@ -31,7 +31,7 @@ type SnapshotGroupsDeps = SourceDiskDeps &
   TakeTogetherDeps & {
     readonly instances: Pick<InstanceDriver, 'memory'>;
     readonly snapshots: Pick<Informer<Snapshot>, 'get'>;
-    readonly disks: Pick<InstanceDisks, 'hasSnapshot' | 'isBusy' | 'takeSnapshots'>;
+    readonly disks: Pick<InstanceDisks, 'findProgress' | 'hasSnapshot' | 'isBusy' | 'takeSnapshots'>;
     /** Requeues a snapshot. */
     readonly wake: (key: string) => void;
   };
@@ -106,7 +106,9 @@ export class SnapshotGroups {
   #describeAttempt(stored: Snapshot): ConditionText | undefined {
     if (!this.#attempts.has(uidOf(stored))) return undefined;
     const failure = this.#attempts.get(uidOf(stored));
-    return failure === undefined ? taking(describeTaking(stored)) : failed(failure);
+    if (failure !== undefined) return failed(failure);
+    const doing = describeTaking(stored);
+    return taking(this.#deps.disks.findProgress(locateSnapshot(stored)?.volume ?? '', doing) ?? doing);
   }
 
   /** Returns a condition if the group cannot be taken with that snapshot, now or ever. */

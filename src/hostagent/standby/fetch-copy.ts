@@ -11,14 +11,16 @@ import { type AgentTools, uidOf } from '../agent-tools.ts';
 import { HostError } from '../exec/host-error.ts';
 import type { InstanceDisks } from '../instance/disk/instance-disks.ts';
 import type { InstanceRecords } from '../instance/instance-records.ts';
+import type { ReportProgress } from '../jobs.ts';
 import type { RecordStore } from '../record-store.ts';
 import type { OpenRemoteSource } from '../transfer/remote-source.ts';
 import { endTransfer, readOffer, tagReceiver } from '../transfer/volume-transfer.ts';
 import { nameSlot } from './name-slot.ts';
+import { listSlots } from './standby-bases.ts';
 import { describeDisk, idOfRecord, type StandbyRecord } from './standby-records.ts';
 
 export interface FetchDeps extends AgentTools {
-  readonly disks: Pick<InstanceDisks, 'receive' | 'remove'>;
+  readonly disks: Pick<InstanceDisks, 'has' | 'isBusy' | 'receive' | 'remove'>;
   readonly records: RecordStore<StandbyRecord>;
   readonly instanceRecords: Pick<InstanceRecords, 'get'>;
   readonly openRemoteSource: OpenRemoteSource;
@@ -29,6 +31,9 @@ interface Order {
   readonly disk: StandbyRecord;
   readonly round: StandbyRound;
 }
+
+const baseTimeoutMs = 20_000;
+const baseRecheckMs = 500;
 
 /** Returns the tag prefix under which a source member keeps incremental transfer state for this member's standby copies. */
 export function tagStandby(memberName: string): string {
@@ -41,10 +46,12 @@ export async function fetchCopy(
   stored: Instance,
   round: StandbyRound,
   signal: AbortSignal,
+  report: ReportProgress,
 ): Promise<void> {
   const parts = new Map<StandbyRecord, Snapshot>();
   for (const copied of listCopiedDisks(stored, round)) {
     const disk = describeDisk(stored, copied);
+    await awaitBase(deps, disk, signal);
     const own = await deps.instanceRecords.get(disk.volume);
     // The copy is refused if this member already has a disk of the instance, because a healing would
     // have to overwrite that disk.
@@ -57,7 +64,21 @@ export async function fetchCopy(
   }
   const state = evaluateCapture([...parts.values()]);
   if ('message' in state) throw new HostError('Unavailable', `the next copy has failed: ${state.message}`);
-  for (const [disk, snapshot] of parts) await fetchDisk(deps, { stored, disk, round }, snapshot, signal);
+  for (const [disk, snapshot] of parts)
+    await fetchDisk(deps, { stored, disk, round, report }, snapshot, signal);
+}
+
+/** After a move from this member, waits a while for the removal of the former disk, which leaves the base of this copy. */
+async function awaitBase(
+  { clock, disks, records }: FetchDeps,
+  disk: StandbyRecord,
+  signal: AbortSignal,
+): Promise<void> {
+  if ((await records.get(idOfRecord(disk)))?.leftAtMs === undefined) return;
+  const untilMs = clock.monotonicMs() + baseTimeoutMs;
+  const isPresent = async (): Promise<boolean> =>
+    (await disks.has(disk.pool, disk.volume, signal)) || disks.isBusy(disk.volume);
+  while (clock.monotonicMs() < untilMs && (await isPresent())) await clock.sleep(baseRecheckMs, signal);
 }
 
 /** Returns how the disks of a round were captured, once `fetchCopy` has succeeded. */
@@ -74,35 +95,39 @@ export async function readCapture(
 
 async function fetchDisk(
   deps: FetchDeps,
-  order: Order,
+  order: Order & { readonly report: ReportProgress },
   snapshot: Snapshot,
   signal: AbortSignal,
 ): Promise<void> {
   const { disks, records } = deps;
-  const { disk, round } = order;
+  const { disk, round, report } = order;
   const record = await records.get(idOfRecord(disk));
   // If a round's Snapshots were deleted and taken again, a disk from the first ones is of another instant.
   const snapshotUID = uidOf(snapshot);
   if (record?.doneAt === round.at && record.snapshotUID === snapshotUID) return;
-  if (record === undefined) await records.put(idOfRecord(disk), disk);
-  using remote = deps.openRemoteSource(snapshot.status?.member ?? '', snapshots, snapshot);
+  if (record === undefined || record.leftAtMs !== undefined) await records.put(idOfRecord(disk), disk);
+  const { member = '' } = snapshot.status ?? {};
+  using remote = deps.openRemoteSource(member, snapshots, snapshot);
   const { source } = remote;
   const tagOf = (serial: number): string => `${tagStandby(deps.memberName)}${serial}s`;
   const offer = { ...(await readOffer(source, signal)), snapshots: [] };
   const slot = { volume: nameSlot(disk, round.serial), tag: tagOf(round.serial) };
   await disks.receive(
     disk.pool,
-    { ...slot, source, offer, isChanging: false, isRepeated: true },
+    { ...slot, source, offer, bases: listSlots(disk, round.serial - 1), isChanging: false, isRepeated: true },
     signal,
-    () => undefined,
+    (progress) => report(disk.kind === 'Instance' ? progress : `volume ${disk.name}, ${progress}`),
   );
   await records.put(idOfRecord(disk), {
     ...disk,
     doneAt: round.at,
+    serial: round.serial,
     snapshotUID,
     capture: snapshot.status?.capture,
   });
-  if (round.serial > 2) await endTransfer(source, tagOf(round.serial - 2));
+  if (round.serial > 1) await endTransfer(source, tagOf(round.serial - 1));
+  // The source has kept the last stream of its move from here.
+  if (record?.leftAtMs !== undefined) await endTransfer(source, tagReceiver(member));
 }
 
 async function requireSnapshot(

@@ -12,18 +12,21 @@ import { instanceHostName, ownerOfVolume } from '../instance/names.ts';
 import type { Arrivals } from '../move/arrivals.ts';
 import { endTransfer } from '../transfer/volume-transfer.ts';
 import { fetchCopy, tagStandby, type FetchDeps, readCapture } from './fetch-copy.ts';
-import { nameSlot } from './name-slot.ts';
+import { listSlots, mayComeBack } from './standby-bases.ts';
 import { describeDisk, idOfRecord } from './standby-records.ts';
 
 interface StandbyDeps extends FetchDeps {
   /** The instances of which this member keeps a copy. */
   readonly standbys: Informer<Instance>;
+  /** The instances that are placed here. */
+  readonly placed: Pick<Informer<Instance>, 'get'>;
   readonly fetches: Arrivals;
   readonly wake: (key: string) => void;
 }
 
 const removalRecheckMs = 500;
 const keptRecheckMs = 5_000;
+const progressRecheckMs = 5_000;
 const retryMs = 30_000;
 
 /** Maintains standby copies of other members' instances, and removes those that are no longer wanted. */
@@ -31,6 +34,7 @@ export function createStandbyAgent(deps: StandbyDeps): Reconcile {
   return async (key, signal) => {
     const stored = deps.standbys.get(key);
     if (stored?.status?.standby?.next === undefined) await deps.fetches.drop(key);
+    await noteDeparture(deps, deps.placed.get(key));
     const { name, namespace = 'default' } = parseKey(key);
     const ids = (await deps.records.list()).filter(
       (id) => ownerOfVolume(id) === instanceHostName(namespace, name),
@@ -39,12 +43,40 @@ export function createStandbyAgent(deps: StandbyDeps): Reconcile {
     // Ask the API: the cache may lag, and omits an instance whose copy must stay here until its new standby has one.
     const current =
       unwanted.length === 0 ? stored : await deps.clusterApi.get(instances, { name, namespace }, signal);
+    let result: WorkResult | undefined;
     for (const id of unwanted) {
       if (isWanted(deps, current, id)) return { recheckMs: keptRecheckMs };
-      if (!(await discard(deps, key, id, signal))) return { recheckMs: removalRecheckMs };
+      const { leftAtMs } = (await deps.records.get(id)) ?? {};
+      if (
+        leftAtMs !== undefined &&
+        mayComeBack(current, deps.memberName, Math.abs(deps.clock.now() - leftAtMs))
+      )
+        result = { recheckMs: keptRecheckMs };
+      else if (!(await discard(deps, key, id, signal))) return { recheckMs: removalRecheckMs };
     }
-    return stored && refresh(deps, stored, signal);
+    return (stored && (await refresh(deps, stored, signal))) ?? result;
   };
+}
+
+async function noteDeparture(
+  { clock, memberName, records }: StandbyDeps,
+  instance: Instance | undefined,
+): Promise<void> {
+  const { move, standby } = instance?.status ?? {};
+  // A live move sends no stream, and does not use a base on the way back.
+  if (
+    instance?.spec.standby === undefined ||
+    standby === undefined ||
+    move?.from !== memberName ||
+    move.live === true
+  )
+    return;
+  for (const copied of listCopiedDisks(instance, standby.copy)) {
+    const disk = describeDisk(instance, copied);
+    const known = await records.get(idOfRecord(disk));
+    if (known?.leftAtMs === undefined)
+      await records.put(idOfRecord(disk), { ...disk, leftAtMs: clock.now() });
+  }
 }
 
 function isWanted({ memberName }: StandbyDeps, instance: Instance | undefined, id: string): boolean {
@@ -63,7 +95,10 @@ async function discard(deps: StandbyDeps, key: string, id: string, signal: Abort
   const disk = await records.get(id);
   if (disk === undefined) return false;
   await deps.fetches.drop(key);
-  for (const slot of [0, 1].map((serial) => nameSlot(disk, serial))) {
+  if (disk.leftAtMs !== undefined) await records.put(id, { ...disk, leftAtMs: undefined });
+  // The removal of the former disk may have begun to keep it.
+  if (disk.doneAt === undefined && disks.isBusy(disk.volume)) return false;
+  for (const slot of listSlots(disk, 0)) {
     const removal = await disks.remove(slot, disk.pool, signal);
     if (removal === 'Unreachable')
       throw new HostError('Unavailable', `removing ${slot}: pool ${disk.pool} cannot be reached`);
@@ -97,15 +132,19 @@ async function refresh(
     id: round.at,
     namespace: stored.metadata.namespace ?? '',
     isLast: false,
-    work: (_report, until) => fetchCopy(deps, stored, round, until),
+    work: (report, until) => fetchCopy(deps, stored, round, until, report),
     wake: () => deps.wake(key),
     end: () => Promise.resolve(),
   });
-  if (kind === 'working') return undefined;
+  if (kind === 'working') {
+    if (message !== '')
+      await commitStatus(deps, instances, stored, { standby: { ...standby, progress: message } }, signal);
+    return { recheckMs: progressRecheckMs };
+  }
   const told =
     kind === 'done'
       ? { member: memberName, pool, copy: { ...round, capture: await readCapture(deps, stored, round) } }
-      : { ...standby, message: `member ${memberName}: ${message}` };
+      : { ...standby, progress: undefined, message: `member ${memberName}: ${message}` };
   await commitStatus(deps, instances, stored, { standby: told }, signal);
   if (kind === 'done') return undefined;
   await fetches.drop(key);

@@ -8,6 +8,9 @@ import type { StandbyDisk } from './name-slot.ts';
 export interface StandbyRecord extends CopiedDisk, StandbyDisk {
   /** The timestamp (`at`) of the last complete copy. That copy may have been reported already, so it is not fetched again. */
   readonly doneAt?: string;
+  readonly serial?: number;
+  /** When the instance began to move from this member. Its former disk then becomes the base of the next transfer here. */
+  readonly leftAtMs?: number | undefined;
   /** The Snapshot of that round, and what it reported. */
   readonly snapshotUID?: string;
   readonly capture?: Capture | undefined;

@@ -6,6 +6,9 @@ import type { IdMap } from '../id-map.ts';
 /** Muster's own helper: see `native/muster-disk/muster-disk.c`. */
 export const diskProgram = path.join(findReleaseRoot(import.meta.url), 'build', 'muster-disk');
 
+/** See `native/muster-pieces/main.c`. */
+export const piecesProgram = path.join(path.dirname(diskProgram), 'muster-pieces');
+
 /** Returns a command that runs `words` as root of a user namespace with this ID map. */
 export function withIds({ base, count }: IdMap, words: readonly string[]): Command {
   return { program: diskProgram, args: ['as', `${base}`, `${count}`, ...words] };

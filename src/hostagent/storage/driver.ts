@@ -3,6 +3,7 @@ import type { StoragePoolSpec } from '../../api/generated/storage-pool.ts';
 import type { ReportProgress } from '../jobs.ts';
 import type { ForeignOrigin, Reception, TransferCall } from '../transfer/volume-transfer.ts';
 import type { DiskSpace } from './space-for-disk.ts';
+import type { TrackedSnapshot } from './tracked-snapshot.ts';
 
 /**
  * The interface of a storage backend. Drivers observe and act; `plan.ts` decides. Every access to a pool's disk is a
@@ -39,6 +40,21 @@ export interface StorageDriver {
     signal: AbortSignal,
     packing?: Packing,
   ) => Promise<Readable>;
+
+  /** Returns undefined if this pool cannot tell what has changed. */
+  readonly openTracked?: (
+    pool: PoolRef,
+    snapshot: SnapshotRef,
+    signal: AbortSignal,
+  ) => Promise<TrackedSnapshot | undefined>;
+
+  /** Undoes `TrackedSnapshot.keepBaseline`. Succeeds if the baseline or its volume is gone. */
+  readonly dropBaseline?: (
+    pool: PoolRef,
+    volume: string,
+    baseline: string,
+    signal: AbortSignal,
+  ) => Promise<void>;
 
   /** Grows a file-backed pool, even while it is in use. Does nothing for other pools. */
   readonly grow?: (pool: PoolRef, sizeBytes: number, signal: AbortSignal) => Promise<void>;
@@ -135,6 +151,8 @@ export type StorageStep =
   | { readonly action: 'limitVolume'; readonly name: string; readonly sizeBytes?: number }
   /** Creates or grows a block volume's disk, even while it is in use. */
   | { readonly action: 'growDisk'; readonly name: string; readonly sizeBytes: number }
+  /** Precedes `deleteVolume`, and keeps what a later transfer of the same data can start from, as transfer state of `to`. */
+  | { readonly action: 'keepBase'; readonly volume: string; readonly to: string }
   /** Also deletes the volume's snapshots and transfer state. */
   | { readonly action: 'deleteVolume'; readonly name: string }
   /** Captures the volume's current content, even while an instance writes to it. */
@@ -179,6 +197,8 @@ export interface SnapshotRef {
   readonly volume: string;
   /** The snapshot's name, which has lower-case letters, digits, dots, dashes and underscores. */
   readonly snapshot: string;
+  /** It is taken for a backup, which will call `openTracked`. */
+  readonly isTracked?: true;
 }
 
 export interface VolumeSpec {

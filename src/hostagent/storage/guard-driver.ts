@@ -74,6 +74,8 @@ export function guardStorageDriver(driver: StorageDriver, clock: Clock): Storage
       await driver.receive(pool, reception, work.signal, report);
     },
     ...(driver.pack === undefined ? {} : { pack: driver.pack }),
+    ...(driver.openTracked === undefined ? {} : { openTracked: driver.openTracked }),
+    ...(driver.dropBaseline === undefined ? {} : { dropBaseline: driver.dropBaseline }),
     ...(driver.join === undefined ? {} : { join: driver.join }),
     ...(driver.grow === undefined ? {} : { grow: driver.grow }),
     ...(driver.ensureSpace === undefined ? {} : { ensureSpace: driver.ensureSpace }),

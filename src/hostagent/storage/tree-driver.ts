@@ -6,12 +6,14 @@ import { withRevert } from '../exec/revert.ts';
 import { readCommand } from '../exec/stream-command.ts';
 import type { ReportProgress } from '../jobs.ts';
 import { receiveForeign } from '../transfer/foreign-snapshot.ts';
-import { counted } from '../transfer/receive-tree.ts';
+import { withProgress } from '../transfer/transfer-progress.ts';
+import { keepTreeAsBase } from '../transfer/tree-bases.ts';
 import { auditTree } from './content/audit-tree.ts';
 import { flushStep } from './content/flush-step.ts';
 import { measureTree } from './content/measure-tree.ts';
 import { replaceTree } from './content/replace-tree.ts';
 import { collectSubvolumes, describeListingSubvolumes, encodeSubvolumes } from './content/subvolumes.ts';
+import { trackCopy } from './content/track-copy.ts';
 import { diskProgram } from './disk-program.ts';
 import {
   type PoolObservation,
@@ -122,6 +124,8 @@ async function applyStep(
     }
     case 'growDisk':
       return growDisk(deps.files, pool, step, signal);
+    case 'keepBase':
+      return keepTreeAsBase(deps, pool, step, signal);
     case 'deleteVolume':
       await deleteVolume(deps, pool, step.name, signal);
       return;
@@ -134,7 +138,7 @@ async function applyStep(
       return;
     }
     case 'restoreSnapshot':
-      await restoreSnapshot(deps, pool, step, signal);
+      await restoreSnapshot(deps, pool, step, report, signal);
       return;
     case 'deleteImage': {
       const { entries } = await lookInto(deps.files, pool, signal);
@@ -245,6 +249,7 @@ async function createSnapshot(
   await withDraft(deps, pool, { name, entries }, signal, async (draft) => {
     if (step.from === undefined) {
       const { writers = noWriters } = step;
+      using _ = trackCopy(deps, { from: volume, to: draft }, report);
       const copy = (): Promise<void> => trees.copy(volume, draft, own, signal);
       // btrfs takes nested subvolumes one after another.
       const isAtomic = trees.hasSubvolumes !== true;
@@ -256,7 +261,7 @@ async function createSnapshot(
       const storedAs = trees.rootOf(own);
       await giveTo(files, { base: storedAs }, draft, signal);
       const tree = { directory: draft, owner: storedAs, storedAs, ids: workerOf(own, deps.idMap) };
-      const origin = { ...step.from, source: counted(deps, source, report) };
+      const origin = { ...step.from, source: withProgress(deps, source, report) };
       const allowance = allowanceOf(own, own.base === 0 && origin.isTrusted === true);
       await receiveForeign(
         deps,
@@ -278,6 +283,7 @@ async function restoreSnapshot(
   deps: TreeDriver,
   pool: PoolRef,
   step: Extract<StorageStep, { action: 'restoreSnapshot' }>,
+  report: ReportProgress,
   signal: AbortSignal,
 ): Promise<void> {
   const { files, trees } = deps;
@@ -291,6 +297,7 @@ async function restoreSnapshot(
     const own = present.base !== taken.base && present.count >= taken.count ? present : taken;
     // The copy may share files with the tree that it replaces, unless that is kept.
     const replaced = step.keepAs === undefined && present.base === taken.base ? volume : undefined;
+    using _ = trackCopy(deps, { from: snapshot, to: draft }, report);
     await trees.copy(snapshot, draft, own, signal, replaced);
     if (own !== taken) await giveTo(files, own, draft, signal);
     await replaceTree(deps, pool, { draft, volume: step.volume, keepAs: step.keepAs, entries }, signal);

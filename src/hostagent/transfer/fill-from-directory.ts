@@ -14,9 +14,9 @@ import { readOwned, sharedIds, workerOf, type OwnerTools } from '../storage/cont
 import { machineDiskFile } from '../storage/content/unpack-disk.ts';
 import { borrowedDirectory, showWithoutLinks, withBorrowed } from '../storage/disk-program.ts';
 import { findRawDevice } from '../storage/raw/raw-device.ts';
-import { counted } from './receive-tree.ts';
 import { describeReceivingBlocks, describeSendingBlocks } from './sync-blocks.ts';
 import { describeIndexing, describeSending, indexFile, markChanged, pullFiles } from './sync-files.ts';
+import { withProgress } from './transfer-progress.ts';
 import type { TransferCall, VolumeSource } from './volume-transfer.ts';
 
 export interface FillDeps extends OwnerTools {
@@ -63,7 +63,7 @@ export async function fillFromDirectory(
   signal: AbortSignal,
 ): Promise<boolean> {
   const draft = await readOwned(deps, dirname(filling.rootfs), signal);
-  const source = counted(
+  const source = withProgress(
     deps,
     (call, until, input) => {
       const command = withBorrowed(filling, describeCall(deps, filling, call));

@@ -3,6 +3,7 @@ import type { SessionRunner } from '../exec/session.ts';
 import { flushFiles } from '../storage/content/copy-files.ts';
 import type { PoolFiles } from '../storage/pool-files.ts';
 import { findRawDevice, rawMarker } from '../storage/raw/raw-device.ts';
+import { fetchFingerprints, hasUsablePairs, recordPairs } from './refresh-files.ts';
 import { receiveFiles, receiveState, type FilesPass } from './sync-files.ts';
 import type { ForeignOrigin } from './volume-transfer.ts';
 
@@ -25,6 +26,9 @@ export async function receiveForeign(
   { source, isDisk }: ForeignOrigin,
   signal: AbortSignal,
 ): Promise<void> {
+  const tools = { files, sessions };
+  const hasFingerprints =
+    hasSubvolumes === true && (await fetchFingerprints(tools, { draft, source }, signal));
   const pass = {
     draft,
     allowance,
@@ -35,8 +39,10 @@ export async function receiveForeign(
     isFirst: false,
     isChanging: false,
     isUnrelated: true,
+    hasPairs: hasFingerprints && (await hasUsablePairs(tools, draft, signal)),
   };
-  await receiveFiles({ files, sessions }, pass, signal);
+  await receiveFiles(tools, pass, signal);
+  if (hasFingerprints) await recordPairs(tools, draft, true, signal);
   await receiveState(sessions, pass, signal);
   const isRaw = (await findRawDevice(join(draft.directory, 'rootfs'))) !== undefined;
   await files.run('sh', ['-c', sealScript, 'seal', draft.directory, `${isRaw}`], signal);

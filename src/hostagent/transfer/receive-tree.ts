@@ -1,5 +1,4 @@
 import { join } from 'node:path';
-import { humanizeBytes } from '../../api/formats/quantity.ts';
 import { isHostError } from '../exec/host-error.ts';
 import { feedCommand } from '../exec/stream-command.ts';
 import type { IdMap } from '../id-map.ts';
@@ -10,11 +9,12 @@ import { allowanceOf } from '../storage/content/tree-rights.ts';
 import type { PoolRef } from '../storage/driver.ts';
 import { volumesOf } from '../storage/pool-files.ts';
 import { indexFile, receiveFiles, receiveState } from './sync-files.ts';
-import { nameArriving, tagStream, volumeOfTransfer } from './transfer-entries.ts';
+import { nameArriving, tagStream, volumeOfTransfer, isSent, nameSent } from './transfer-entries.ts';
+import { withProgress } from './transfer-progress.ts';
+import { copyBase, findParentStream, nameInbox } from './tree-bases.ts';
 import type { TreeStreams, TreeTransferDeps } from './tree-streams.ts';
-import { readSurvey, type Reception, type VolumeSource } from './volume-transfer.ts';
+import { readSurvey, type Reception } from './volume-transfer.ts';
 
-const reportEveryMs = 1_000;
 const flushMs = 30 * 60_000;
 
 export const dropIndexScript = `rm -f -- "$1"/${indexFile}* "$1"/sort* "$1"/sed*`;
@@ -49,7 +49,7 @@ export async function receiveTree(
   for (const [index, snapshot] of offer.snapshots.entries()) {
     const entry = nameSnapshot({ volume, snapshot });
     if (entries.includes(entry)) continue;
-    const source = counted(deps, reception.source, (progress) =>
+    const source = withProgress(deps, reception.source, (progress) =>
       report(`snapshot ${index + 1} of ${offer.snapshots.length}, ${progress}`),
     );
     await receivePart(
@@ -59,7 +59,7 @@ export async function receiveTree(
     );
     ({ entries } = await lookInto(deps.files, pool, signal));
   }
-  const source = counted(deps, reception.source, report);
+  const source = withProgress(deps, reception.source, report);
   if (reception.isLeftOut !== true)
     await receivePart(
       deps,
@@ -114,14 +114,16 @@ async function fillByFiles(
 ): Promise<void> {
   const { files, trees } = deps;
   const { pool, entries, entry, own } = part;
-  const isFirst = !entries.includes(entry) && !entries.includes(nameArriving(entry));
+  const isNew = !entries.includes(entry) && !entries.includes(nameArriving(entry));
+  // The files of a snapshot are written in place and compared only by size and time, so they need an empty directory.
+  const isFirst = isNew && !(part.snapshot === undefined && (await copyBase(deps, part, directory, signal)));
   if (isFirst) await trees.make(directory, signal, part.disk !== undefined);
   else if (entries.includes(entry)) {
     // The existing tree is reused, because most of it is still current.
     await trees.remove(directory, signal);
     await files.run('mv', ['-T', '--', join(volumesOf(pool), entry), directory], signal);
   }
-  if ((isFirst || part.isChanging) && part.isLimited === true) await trees.tryLimit?.(directory, signal);
+  if ((isNew || part.isChanging) && part.isLimited === true) await trees.tryLimit?.(directory, signal);
   const storedAs = trees.rootOf(own);
   await giveTo(files, { base: storedAs }, directory, signal);
   const draft = { directory, owner: storedAs, storedAs, ids: workerOf(own, deps.idMap) };
@@ -147,12 +149,9 @@ async function fillByStream(
 ): Promise<void> {
   const { clock, sessions, trees } = deps;
   const { pool, entry, volume, snapshot, source, entries } = part;
-  // The inbox for streams is named like a snapshot. It cannot collide with one, because no snapshot name begins with a dot.
-  const inboxName = nameArriving(nameSnapshot({ volume, snapshot: '.streams' }));
-  const inbox = join(volumesOf(pool), inboxName);
-  const hasInbox = entries.includes(inboxName);
-  if (!hasInbox) await trees.make(inbox, signal);
-  const parent = hasInbox ? await streams.findParent(inbox, signal) : undefined;
+  const inbox = join(volumesOf(pool), nameInbox(volume));
+  if (!entries.includes(nameInbox(volume))) await trees.make(inbox, signal);
+  const parent = await findParentStream(streams, part, signal);
   const tag = tagStream(part.tag, clock.now());
   const call = { kind: 'stream', snapshot, tag, parent } as const;
   await feedCommand(
@@ -164,6 +163,8 @@ async function fillByStream(
   if (part.isChanging) return;
   if (entries.includes(nameArriving(entry))) await trees.remove(draft, signal);
   await streams.open(inbox, tag, draft, signal);
+  if (snapshot === undefined && part.keepsBase === true)
+    await streams.keep(inbox, tag, join(volumesOf(pool), nameSent(volume, tag)), signal);
   // The volume itself is the last part, so the inbox is no longer needed.
   if (snapshot === undefined && part.isRepeated !== true) await streams.removeInbox(inbox, signal);
   if (entries.includes(entry)) await removeEntry(deps, pool, entries, entry, signal);
@@ -173,35 +174,16 @@ async function fillByStream(
 async function tidy(
   deps: TreeTransferDeps,
   pool: PoolRef,
-  { volume, offer }: Reception,
+  { volume, offer, keepsBase = false }: Reception,
   signal: AbortSignal,
 ): Promise<void> {
   const { entries } = await lookInto(deps.files, pool, signal);
   const offered = new Set(offer.snapshots);
   for (const entry of entries) {
+    if (keepsBase && isSent(entry)) continue;
     const found = parseSnapshot(entry);
     if (volumeOfTransfer(entry) === volume) await deps.trees.remove(join(volumesOf(pool), entry), signal);
     else if (found?.volume === volume && !offered.has(found.snapshot))
       await removeEntry(deps, pool, entries, entry, signal);
   }
-}
-
-/** Reports the received bytes at a limited rate, because each new figure is an API write, which triggers another reconcile. */
-export function counted(
-  { clock }: Pick<TreeTransferDeps, 'clock'>,
-  source: VolumeSource,
-  report: ReportProgress,
-): VolumeSource {
-  let bytes = 0;
-  let toldMs = -Infinity;
-  return async function* (call, signal, input) {
-    for await (const chunk of source(call, signal, input)) {
-      bytes += chunk.length;
-      if (clock.monotonicMs() - toldMs >= reportEveryMs) {
-        toldMs = clock.monotonicMs();
-        report(`${humanizeBytes(bytes)} received`);
-      }
-      yield chunk;
-    }
-  };
 }

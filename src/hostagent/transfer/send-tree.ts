@@ -14,9 +14,11 @@ import type { PoolRef, Sending } from '../storage/driver.ts';
 import { volumesOf } from '../storage/pool-files.ts';
 import { findRawDevice } from '../storage/raw/raw-device.ts';
 import { sendToPeer } from './peer-rsync.ts';
-import { describeSendingBlocks, findDiskScript, readFoundDisk } from './sync-blocks.ts';
+import { describeFingerprinting } from './refresh-files.ts';
+import { describeSendingBlocks, findDiskScript, readFoundDisk, describeSyncingFile } from './sync-blocks.ts';
 import { describeIndexing, describePackingState, describeSending, refuseRawArchive } from './sync-files.ts';
 import { nameSent } from './transfer-entries.ts';
+import { describeMeasuring } from './transfer-progress.ts';
 import type { TreeTransferDeps } from './tree-streams.ts';
 import type { TransferCall, VolumeOffer } from './volume-transfer.ts';
 
@@ -120,8 +122,12 @@ async function openAnswer(
   const { files, sessions } = deps;
   const run = (command: StreamedCommand) => readCommand(sessions, command, signal, input);
   const device = await findRawDevice(join(directory, 'rootfs'));
+  if (call.kind === 'fingerprints') return run(describeFingerprinting(directory));
+  if (call.kind === 'blocks' && call.path !== undefined)
+    return run(describeSyncingFile('send', directory, call.path));
   if (call.kind === 'blocks') return run(describeSendingBlocks(directory, device));
   if (call.kind === 'archive' && device !== undefined) throw refuseRawArchive();
+  if (call.kind === 'size') return run(describeMeasuring(directory, device));
   if (call.kind === 'state') return run(describePackingState(directory));
   if (call.kind === 'subvolumes') return run(describeListingSubvolumes(directory));
   const found = await readOwned(deps, directory, signal);

@@ -27,6 +27,19 @@ export function describeSendingBlocks(directory: string, device?: string): Strea
   };
 }
 
+/** For any large file of a volume. The path is percent-encoded. */
+export function describeSyncingFile(
+  verb: 'send' | 'update',
+  directory: string,
+  path: string,
+): StreamedCommand {
+  return {
+    program: blocksProgram,
+    args: [verb, join(directory, 'rootfs'), path],
+    doing: `comparing a file of ${directory}`,
+  };
+}
+
 /** A device that is known to be blank is not read. */
 export function describeReceivingBlocks(
   { directory, storedAs }: Pick<OwnedTree, 'directory' | 'storedAs'>,

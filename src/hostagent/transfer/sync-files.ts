@@ -14,6 +14,7 @@ import { machineDiskFile } from '../storage/content/unpack-disk.ts';
 import { diskProgram } from '../storage/disk-program.ts';
 import type { PoolFiles } from '../storage/pool-files.ts';
 import { findRawDevice, rawMarker } from '../storage/raw/raw-device.ts';
+import { changedMark, pairsFile, prepareChanged } from './refresh-files.ts';
 import { describeReceivingBlocks } from './sync-blocks.ts';
 import { readSurvey, type TransferCall, type VolumeOffer, type VolumeSource } from './volume-transfer.ts';
 
@@ -49,7 +50,7 @@ long=$(cut -z -d ' ' -f 3- ${indexFile}.new | grep -z -a -P -m 1 '^.{4098}' | cu
 if [ -d rootfs ]; then
   touch ${indexFile}
   comm -z -13 ${indexFile} ${indexFile}.new | cut -z -d ' ' -f 3- |
-    { cd rootfs; xargs -0 -r touch -c -h -d @271828.182845904 -- 2>&1 || [ $? = 123 ]; } |
+    { cd rootfs; xargs -0 -r touch -c -h -d ${changedMark} -- 2>&1 || [ $? = 123 ]; } |
     { ! grep -v -e ': Not a directory$' -e ': Too many levels of symbolic links$' -e ': Operation not permitted$' -e ': Permission denied$' >&2; }
 fi
 sed -z -i '/^just now /d' ${indexFile}.new
@@ -90,6 +91,7 @@ export function describePackingState(directory: string): StreamedCommand {
       '--file=-',
       '--exclude=./rootfs',
       `--exclude=./${rawMarker}`,
+      `--exclude=./${pairsFile}`,
       `--directory=${directory}`,
       '.',
     ],
@@ -98,7 +100,7 @@ export function describePackingState(directory: string): StreamedCommand {
 }
 
 // Deletes the old files as root first: their owners may be outside tar's user namespace, so tar could not replace them.
-const replaceStateScript = 'find "$0" -maxdepth 1 -type f -delete && exec "$@"';
+const replaceStateScript = `find "$0" -maxdepth 1 -type f ! -name ${pairsFile} -delete && exec "$@"`;
 
 export async function receiveState(
   sessions: SessionRunner,
@@ -135,6 +137,8 @@ export interface FilesPass {
   readonly isChanging: boolean;
   /** The target directory was copied from another tree than the source, so times and inodes cannot be compared. */
   readonly isUnrelated?: boolean;
+  /** The two trees can be compared by their fingerprints instead: see `refresh-files.ts`. */
+  readonly hasPairs?: boolean;
   /** See `Trees.hasSubvolumes`. */
   readonly hasSubvolumes?: true | undefined;
 }
@@ -162,14 +166,21 @@ export async function receiveFiles(
   if (device !== undefined && needs?.needsArchive === true) throw refuseRawArchive();
   // An archive is always sent in full, so skip the early passes and send it only in the last one.
   if (needs?.needsArchive === true && pass.isChanging) return;
-  if (held !== undefined && (needs?.needsArchive === true || !canUpdate(draft, held))) {
+  const isReplaced = held !== undefined && (needs?.needsArchive === true || !canUpdate(draft, held));
+  const hasPairs = pass.hasPairs === true && !isReplaced;
+  if (isReplaced) {
     await files.run('rm', ['-f', '--', join(draft.directory, indexFile)], signal);
     await files.run(diskProgram, ['remove', join(draft.directory, 'rootfs')], signal, copyMs);
   }
   if (needs?.needsArchive === true) {
     const call = { kind: 'archive', snapshot, rights: rightsFor(needs) } as const;
     await extractTree(sessions, draft, (until) => source(call, until), signal);
-  } else await syncFiles(sessions, { ...pass, draft, device, rights: needs && rightsFor(needs) }, signal);
+  } else
+    await syncFiles(
+      sessions,
+      { ...pass, draft, device, hasPairs, rights: needs && rightsFor(needs) },
+      signal,
+    );
   if (pass.hasSubvolumes === undefined || pass.offer.hasDisk === true) return;
   // A member of an earlier release does not know this call.
   const list = await collectSubvolumes(source({ kind: 'subvolumes', snapshot }, signal)).catch(
@@ -194,12 +205,13 @@ function canUpdate({ isHostRoot, ids }: OwnedTree, held: TreeNeeds): boolean {
 /** Transfers only the differences. rsync verifies each transferred file by its checksum. */
 async function syncFiles(sessions: SessionRunner, pass: SurveyedPass, signal: AbortSignal): Promise<void> {
   const { draft, source, snapshot, isFirst, isChanging, isUnrelated = false } = pass;
-  const { device } = pass;
+  const { device, hasPairs = false } = pass;
   const hasDisk = pass.offer.hasDisk === true || device !== undefined;
   if (snapshot === undefined && !isUnrelated && (isChanging || !isFirst))
     await markChanged(sessions, pass, signal);
   // The disk is copied first, because rsync would read its holes. rsync then finds its size and time current, and skips it.
-  if (hasDisk) {
+  if (hasPairs) await prepareChanged(sessions, pass, signal);
+  else if (hasDisk) {
     await feedCommand(
       sessions,
       describeReceivingBlocks(draft, device, isFirst),
@@ -215,7 +227,7 @@ async function syncFiles(sessions: SessionRunner, pass: SurveyedPass, signal: Ab
     isChanging,
     isInPlace: isFirst || snapshot !== undefined,
     rights: pass.rights,
-    ...(isUnrelated && !hasDisk ? { isCompared: true } : {}),
+    ...(isUnrelated && !hasDisk && !hasPairs ? { isCompared: true } : {}),
   };
   await pullFiles(
     sessions,

@@ -18,6 +18,39 @@ export function tagStream(tag: string, nowMs: number): string {
   return `${tag}-${Math.floor(nowMs)}`;
 }
 
+/** Returns the tags under which the volume has copies of what was sent. */
+export function listSentTags(entries: readonly string[], volume: string): readonly string[] {
+  const prefix = nameSent(volume, '');
+  return entries.filter((name) => name.startsWith(prefix)).map((name) => name.slice(prefix.length));
+}
+
+export function findNewestTag(tags: readonly string[]): string | undefined {
+  const timeOf = (tag: string): number => Number(tag.slice(tag.lastIndexOf('-') + 1));
+  return tags.toSorted((a, b) => timeOf(a) - timeOf(b)).at(-1);
+}
+
+export function isSent(entry: string): boolean {
+  return entry.startsWith('.out-');
+}
+
+/** Returns the rename of the step `keepBase`: of the last stream that was sent, or else of the volume itself. */
+export function planKeepingBase(
+  entries: readonly string[],
+  { volume, to }: { readonly volume: string; readonly to: string },
+): { readonly from: string; readonly name: string } | undefined {
+  const tag = findNewestTag(listSentTags(entries, volume));
+  const kept =
+    tag === undefined
+      ? { from: volume, name: nameArriving(to) }
+      : { from: nameSent(volume, tag), name: nameSent(to, tag) };
+  return entries.includes(kept.from) && !entries.includes(kept.name) ? kept : undefined;
+}
+
+/** Returns the entries that a transfer of files may start from, the best first. */
+export function listBaseEntries(bases: readonly string[] = []): readonly string[] {
+  return [...bases, ...bases.map(nameArriving)];
+}
+
 /** Returns the volume that an entry belongs to, or undefined if it is not a transfer's entry. */
 export function volumeOfTransfer(entry: string): string | undefined {
   return /^\.(?:in|out)-([^@]+)/.exec(entry)?.[1];

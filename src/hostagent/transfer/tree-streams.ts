@@ -10,9 +10,13 @@ export interface TreeStreams {
   describeSending(directory: string, kept: string, parent: string | undefined): StreamedCommand;
   /** Returns the tag of the last complete stream in the inbox (the directory that receives them), and removes later ones. */
   findParent(inbox: string, signal: AbortSignal): Promise<string | undefined>;
+  /** Like `findParent`, for the inbox of another transfer, which it leaves as it is. */
+  readParent(inbox: string, signal: AbortSignal): Promise<string | undefined>;
   describeReceiving(inbox: string, tag: string): StreamedCommand;
   /** Removes the inbox with its content. */
   removeInbox(inbox: string, signal: AbortSignal): Promise<void>;
+  /** Keeps the stream with this tag as if it had been sent from here. */
+  keep(inbox: string, tag: string, kept: string, signal: AbortSignal): Promise<void>;
   /** Creates a writable directory from the stream with this tag. */
   open(inbox: string, tag: string, directory: string, signal: AbortSignal): Promise<void>;
 }

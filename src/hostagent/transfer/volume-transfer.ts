@@ -23,6 +23,8 @@ export type TransferCall =
   | { readonly kind: 'offer' }
   /** Returns `TreeNeeds` as JSON. The calls that follow name the `rights` that those needs require. */
   | { readonly kind: 'survey'; readonly snapshot: string | undefined }
+  /** Returns about how many bytes a full copy sends, as a decimal number. */
+  | { readonly kind: 'size'; readonly snapshot: string | undefined }
   /** Returns the list of nested btrfs subvolumes: see `subvolumes.ts`. */
   | { readonly kind: 'subvolumes'; readonly snapshot: string | undefined }
   /** Returns a tarball of `rootfs/`, for trees that rsync cannot transfer. */
@@ -47,8 +49,10 @@ export type TransferCall =
     }
   /** Runs rsync for a peer outside the cluster: see `peer-rsync.ts`. Other members cannot make this call. */
   | { readonly kind: 'peer'; readonly snapshot: string | undefined; readonly hardLinks: boolean }
-  /** Runs the `muster-blocks` protocol for a VM's disk, before the other files. */
-  | { readonly kind: 'blocks'; readonly snapshot: string | undefined }
+  /** Runs the `muster-blocks` protocol for a VM's disk, or for another large file, whose path is percent-encoded. */
+  | { readonly kind: 'blocks'; readonly snapshot: string | undefined; readonly path?: string }
+  /** Returns the output of `muster-pieces list`. Fails unless the pool is btrfs. */
+  | { readonly kind: 'fingerprints'; readonly snapshot: string | undefined }
   /** Returns a tarball of the files beside `rootfs/`, such as the state of a TPM. */
   | { readonly kind: 'state'; readonly snapshot: string | undefined }
   /**
@@ -116,6 +120,10 @@ export interface Reception {
   readonly isLeftOut?: boolean;
   /** The transfer will be repeated, so a driver may keep state for incremental passes. */
   readonly isRepeated?: boolean;
+  /** Local volumes with an older copy of the same data, the newest first. The transfer starts from one, and leaves it as it is. */
+  readonly bases?: readonly string[];
+  /** The sender may ask for the volume again, so a driver with streams keeps the last one as their common base. */
+  readonly keepsBase?: boolean;
   /** The source is still changing. This pass only shortens the next one, and creates no volume. */
   readonly isChanging: boolean;
 }
@@ -123,6 +131,8 @@ export interface Reception {
 // The timeout of the `end` call. It also follows a cancelled transfer, so it cannot use that transfer's signal.
 const endMs = 5_000;
 const maxSurveyBytes = 4_096;
+/** A call must fit into a URL. */
+export const maxEncodedPath = 2_000;
 
 export function tagReceiver(name: string): string {
   return sha256Hex(name).slice(0, 12);
@@ -198,6 +208,7 @@ export function parseCall(text: string): TransferCall {
     isInPlace,
     isCompared,
     isRaw,
+    path,
     rights: asked,
   } = isJsonObject(call) ? call : {};
   const rights = (['usual', 'wide', 'hostRoot'] as const).find((one) => one === asked);
@@ -219,6 +230,9 @@ export function parseCall(text: string): TransferCall {
         ...surveyed,
       };
     case 'blocks':
+      return { kind, snapshot: readOptional(snapshot), ...(path !== undefined && { path: readPath(path) }) };
+    case 'fingerprints':
+    case 'size':
     case 'state':
     case 'subvolumes':
     case 'survey':
@@ -244,6 +258,15 @@ function readName(name: unknown): string {
   throw new HostError(
     'NotSupported',
     'reading a name in a transfer: it must consist of lower-case letters, digits, dots, dashes and underscores',
+  );
+}
+
+/** `muster-blocks` resolves the path, and stays within the volume. */
+function readPath(path: unknown): string {
+  if (typeof path === 'string' && path.length <= maxEncodedPath && /^[\w%./-]+$/.test(path)) return path;
+  throw new HostError(
+    'NotSupported',
+    `reading a path in a transfer: it must be percent-encoded, in at most ${maxEncodedPath} bytes`,
   );
 }
 

@@ -154,8 +154,12 @@ export class VolumeCopies {
     const record = { pool, epoch: epoch + 1, arrivesWith: carrier?.metadata.name ?? '', restored };
     await records.put(id, { ...record, isMade: false });
     const reception = { volume: id, source, offer, tag: tagReceiver(memberName), isChanging: !isLast };
-    await disks.receive(pool, { ...reception, ...volumeShapeOf(volume.spec) }, signal, (progress) =>
-      report(`volume ${volume.metadata.name}, ${progress}`),
+    const keepsBase = carrier?.spec.standby !== undefined;
+    await disks.receive(
+      pool,
+      { ...reception, keepsBase, ...volumeShapeOf(volume.spec) },
+      signal,
+      (progress) => report(`volume ${volume.metadata.name}, ${progress}`),
     );
     if (!isLast) return;
     const sizeBytes = size === undefined ? undefined : parseBytes(size);

@@ -56,7 +56,7 @@ export function planStandby(stored: Instance, facts: StandbyFacts): StandbyPlan 
   const instance = withoutEndedShutdown(stored, facts);
   const { spec, status = {} } = instance;
   const { standby, move } = status;
-  const resting = { standby: standby && { ...standby, next: undefined } };
+  const resting = { standby: standby && { ...standby, next: undefined, progress: undefined } };
   if (isBeingPromoted(instance)) return resting;
   if (spec.standby === undefined) return { standby: undefined };
   // The standby copy stays on its member, because healing may need it there.
@@ -69,7 +69,10 @@ export function planStandby(stored: Instance, facts: StandbyFacts): StandbyPlan 
   const lost = plan.standby.copy?.volumes?.find(({ name }) => facts.strandedVolumes?.includes(name));
   // A copy without the volume must not replace the one that has it.
   if (lost !== undefined)
-    return { standby: { ...plan.standby, next: undefined }, problem: 'no further copy is made' };
+    return {
+      standby: { ...plan.standby, next: undefined, progress: undefined },
+      problem: 'no further copy is made',
+    };
   const planned = withNextRound(instance, plan.standby, spec.standby, facts);
   const { capture } = facts;
   return capture !== undefined && 'message' in capture && planned === plan.standby
@@ -92,8 +95,13 @@ export function describeStandby(
   const { member = '', copy } = locateCopy(standby) ?? {};
   const untilMs = findFreshUntilMs(instance);
   const why = problem ?? standby?.message;
+  const progress = standby?.progress === undefined ? '' : `: ${standby.progress}`;
   if (untilMs === undefined)
-    return { status: 'False', reason: 'NoCopy', message: why ?? 'its first copy is being created' };
+    return {
+      status: 'False',
+      reason: 'NoCopy',
+      message: why ?? `its first copy is being created${progress}`,
+    };
   const told = `member ${member} has a copy of its disk from ${copy?.at ?? ''} (${describeCapture(copy?.capture)})${why === undefined ? '' : `; ${why}`}`;
   if (isSuperseded(copy, instance, volumes))
     return { status: 'False', reason: 'Superseded', message: `from before a restore or a rebuild: ${told}` };

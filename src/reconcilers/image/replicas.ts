@@ -1,5 +1,7 @@
+import { backupLabel } from '../../api/cluster/backup.ts';
 import type { Image } from '../../api/generated/image.ts';
 import { importerOf, holdersOf } from '../../api/image/image-source.ts';
+import { exportedAnnotation } from '../../api/storage/snapshot-content.ts';
 import type { Draft } from '../draft.ts';
 import { enumerate } from '../in-use.ts';
 import { blocked, type Step } from '../step.ts';
@@ -26,7 +28,7 @@ export const replicas: Step<Draft<Image>, ReplicasDeps> = {
     const onlineNames = new Set(online);
     const isOnline = (name: string): boolean => onlineNames.has(name);
     const kept = new Set(keptMembers(draft, deps));
-    const minimum = deps.minimalReplica();
+    const minimum = isStagedDisk(draft) ? 1 : deps.minimalReplica();
     const target = minimum < 0 ? online.length : Math.min(minimum, online.length);
     const missing = target - [...kept].filter(isOnline).length;
     const added =
@@ -45,6 +47,14 @@ export const replicas: Step<Draft<Image>, ReplicasDeps> = {
     return blocked('Replicating', `${message}; being copied to ${enumerate(waitingFor)}`);
   },
 };
+
+/** A restore or an import deletes such an Image once it is unpacked, or lets it expire at once if an instance still needs it. */
+function isStagedDisk({ metadata: { annotations, creationTimestamp, labels }, spec }: Draft<Image>): boolean {
+  const isTemporary = spec.expiresAt !== undefined && spec.expiresAt !== creationTimestamp;
+  return (
+    labels?.[backupLabel] !== undefined || (annotations?.[exportedAnnotation] !== undefined && isTemporary)
+  );
+}
 
 /** Returns the current members that were chosen before, have a copy, import the image or run instances of it. */
 function keptMembers(draft: Draft<Image>, { hasMember, listUsingMembers }: ReplicasDeps): readonly string[] {

@@ -3,6 +3,7 @@ import type { ClusterPlacement } from '../../api/generated/cluster.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import type { MemberStatusStray } from '../../api/generated/member.ts';
 import type { PlacementGroup } from '../../api/generated/placement-group.ts';
+import { locateCopy } from '../../api/healing/standby.ts';
 import type { Demand } from '../../api/placement/demand.ts';
 import type { PlacementReason } from '../../api/placement/placement-program.ts';
 import type { Claim } from '../../api/placement/reservations.ts';
@@ -160,13 +161,30 @@ function choose(instance: Instance, desired: PlacementRequest, situation: Situat
       ? keepPreferences(instance, [...own, { filters: [], scores: speed }], ledger)
       : []),
   ];
-  const scores = [...rules.flatMap((rule) => rule.scores), ...speed, fewestInstances, drawLots(instance)];
+  const scores = [
+    ...rules.flatMap((rule) => rule.scores),
+    ...speed,
+    ...preferCopy(instance, desired),
+    fewestInstances,
+    drawLots(instance),
+  ];
   const { hosts, verdicts: passedOver } = scores.reduce(applyScore, filters.reduce(applyFilter, fit));
   const member = hosts[0]?.name;
   const message = describePlacement({ member, passedOver });
   return member === undefined
     ? { kind: 'none', reason: 'NoSuitableMember', message, passedOver }
     : { kind: 'found', member, message, passedOver };
+}
+
+/** Prefers the member to which only changes have to be sent. For a standby copy, that is the one that a move has just left. */
+function preferCopy({ status }: Instance, { reason, hasCopies }: PlacementRequest): readonly Score[] {
+  const { member, copy } = locateCopy(status?.standby) ?? {};
+  const former =
+    hasCopies === true && status?.lastMove?.result === 'Moved' ? status.lastMove.from : undefined;
+  const holder = reason === 'evacuation' ? copy && member : former;
+  return holder === undefined
+    ? []
+    : [{ cost: ({ name }) => Number(name !== holder), against: 'has no copy of its disk' }];
 }
 
 /** A rebalancing move is optional, so the target must not score worse than the current member on the owner's preferences. */

@@ -33,9 +33,15 @@ export function reportRun({ run }: ReplicatorStatus, transfers: readonly Transfe
     return failed('Failed', `${troubles.length} of ${count} not copied; ${trouble}`);
   if (done >= count)
     return { lastRunStatus: 'Completed', ready: { status: 'True', reason: 'Completed', message: '' } };
+  const active = own.find(({ status }) => status?.request === run.id && status.phase === 'Copying');
+  const detail = findCondition(active?.status, 'Ready')?.message;
   return {
     lastRunStatus: 'Running',
-    ready: { status: 'False', reason: 'Running', message: `${done} of ${count} copied` },
+    ready: {
+      status: 'False',
+      reason: 'Running',
+      message: `${done} of ${count} copied${detail ? `; ${detail}` : ''}`,
+    },
   };
 }
 

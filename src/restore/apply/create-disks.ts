@@ -18,6 +18,7 @@ import {
   type Subject,
 } from '../plan/restore-plan.ts';
 import { createMarked, patch, update, type Job } from '../restore-job.ts';
+import { unknownDigest } from '../sources/read-contents.ts';
 import type { Source } from '../sources/source.ts';
 import { deliverDisk, trackProgress } from './deliver-disk.ts';
 import { releaseImage, stageDisk } from './stage-disk.ts';
@@ -46,7 +47,9 @@ export async function createDisk(job: Job, source: Source, planned: PlannedDisk)
   // backup. The instance then still refers to its original Image, and the temporary Image of the disk can be deleted.
   const instance = await createUnplaced(job, object);
   await job.report(`placing instance ${object.metadata.name}`);
-  await place(job, planned, instance, { recovery: { backup: job.restore.spec.backup, digest: item.digest } });
+  await place(job, planned, instance, {
+    recovery: { backup: job.restore.spec.backup, digest: item.digest ?? unknownDigest },
+  });
   const image = await deliverDisk(job.own, instance, stage, trackProgress());
   if (image !== undefined) await releaseImage(job, image);
 }

@@ -12,6 +12,7 @@ import { systemClock } from '../../base/clock.ts';
 import { isReady, read, waitFor, waitUntil, type Client } from '../client.ts';
 import { findResource } from '../kinds.ts';
 import type { Subject } from '../plan/restore-plan.ts';
+import { update } from '../restore-job.ts';
 
 /** Is called with each state of the disk. Throws once the disk has been in one state for too long, or has failed too often. */
 export type Track = (next: Omit<Progress, 'since'>) => Promise<void>;
@@ -72,13 +73,19 @@ export async function deliverDisk(
   const { status } = await follow(false);
   if (status?.recovery === undefined) return undefined;
   const image = await stage(status.member ?? '');
+  const digest = image.status?.digest;
+  // The digest of a disk in pieces is known only now.
+  if (image.spec.digest === undefined)
+    await update(own, subject, ({ status: now }) =>
+      now?.recovery?.backup === status.recovery?.backup ? { status: { recovery: { digest } } } : undefined,
+    );
   await follow(true);
   return image;
 }
 
 /** Waits while a client uploads the content. The client deletes the Image if its upload fails. */
-export async function awaitUpload(own: Client, image: Image, name: string, track: Track): Promise<void> {
-  await waitFor(own, images, image, async (seen) => {
+export function awaitUpload(own: Client, image: Image, name: string, track: Track): Promise<Image> {
+  return waitFor(own, images, image, async (seen) => {
     if (isReady(seen)) return true;
     const member = importerOf(seen) ?? '';
     // The status of a member that has died still shows it as fetching.

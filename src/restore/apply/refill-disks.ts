@@ -20,6 +20,7 @@ import { findResource } from '../kinds.ts';
 import { isUp, planOffer } from '../plan/plan-refill.ts';
 import type { Subject } from '../plan/restore-plan.ts';
 import { createMarked, patch, patchIfUnchanged, type Job } from '../restore-job.ts';
+import { unknownDigest } from '../sources/read-contents.ts';
 import {
   awaitUpload,
   deliverDisk,
@@ -120,7 +121,12 @@ function begin(
       return skip('its content has changed since the backup');
     if (first !== undefined) return found;
     if (!isImage(found)) {
-      const { spec, status } = planOffer(restore.spec, item.digest, found, await listAll(own, members));
+      const { spec, status } = planOffer(
+        restore.spec,
+        item.digest ?? unknownDigest,
+        found,
+        await listAll(own, members),
+      );
       // The spec is written first. After an interruption the status then still names the lost member, so the next
       // attempt continues.
       const pinned = spec === undefined ? found : await patchIfUnchanged(own, resource, found, { spec });
@@ -184,8 +190,7 @@ async function receiveUpload(job: Job, index: number, member: string, track: Tra
     throw uploadFailed(itemName);
   const image = found ?? (await createMarked(job, images, wanted));
   await track({ state: 'AwaitingUpload', message: `waiting for an upload to ${member}`, image: name });
-  await awaitUpload(own, image, itemName, track);
-  return image;
+  return awaitUpload(own, image, itemName, track);
 }
 
 function nameUpload({ restore }: Job, index: number): Required<ObjectName> {

@@ -7,14 +7,11 @@ import { referToTarget } from '../../api/operation.ts';
 import { nameSource } from '../../api/storage/snapshot-source.ts';
 import { readManifest } from '../../api/storage/trash.ts';
 import { findObject } from '../kinds.ts';
-import type { Item } from '../sources/read-contents.ts';
+import { type Item, unknownDigest } from '../sources/read-contents.ts';
 import { listVolumeNames } from './adapt-spec.ts';
 import { type Pairing, canHandOver, findSwapObstacle, isElsewhere } from './plan-renames.ts';
 import { planRestore } from './plan-restore.ts';
 import { type Facts, type PlannedDisk, type RestorePlan, type Subject, isInstance } from './restore-plan.ts';
-
-/** A placeholder for the digest until a plan needs the content, because computing the digest reads the whole disk. */
-const unknownDigest = `sha256:${'0'.repeat(64)}`;
 
 /** Plans the restore of TrashItems. The maps are keyed by the uid of the object that had the disk. */
 export function planFromTrash(

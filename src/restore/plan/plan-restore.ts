@@ -227,7 +227,7 @@ function planImages(
       (image === undefined && type === 'virtual-machine')
     )
       return one;
-    const name = `${object.metadata.name}-${item.digest.slice(7, 15)}`;
+    const name = `${object.metadata.name}-${item.digest?.slice(7, 15) ?? ''}`;
     const metadata = { name, namespace, annotations: { [exportedAnnotation]: 'true' } };
     const spec = { source: { file: name }, type, expiresAt: original.metadata.creationTimestamp };
     if (findObject(present, images, name) === undefined)

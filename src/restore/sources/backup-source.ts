@@ -1,7 +1,11 @@
 import { secrets } from '../../api/builtin.ts';
+import { withReports } from '../../api/formats/progress.ts';
 import type { BackupRestoreOf } from '../../api/generated/backup-restore.ts';
 import { backupSchedules } from '../../api/generated/resources.ts';
+import { nameSubject } from '../../backup/backup-index.ts';
 import { openPlace, openPlacedBackup, type PlaceDeps } from '../../backup/open-place.ts';
+import { batchChunks } from '../../base/batch-chunks.ts';
+import { systemClock } from '../../base/clock.ts';
 import { retryDuringElection } from '../../runtime/retry-during-election.ts';
 import { awaitUpload, noUploadMessage, trackProgress, uploadTimeoutMs } from '../apply/deliver-disk.ts';
 import { uploadDisk } from '../apply/stage-disk.ts';
@@ -32,7 +36,11 @@ export async function openBackupSource(
     async fill(image, { uid, metadataBytes = 0 }) {
       const item = backup.index.items.find((one) => one.uid === uid);
       if (item === undefined) throw new Error(`the backup lacks the content of ${uid}`);
-      await uploadDisk(job.user, image, metadataBytes, backup.directory.read(item, signal));
+      const amount = { verb: 'read', totalBytes: item.sizeBytes };
+      const content = withReports(systemClock, backup.directory.read(item, signal), amount, (reading) =>
+        job.report(`${nameSubject(item)}: ${reading}`, { reading }),
+      );
+      await uploadDisk(job.user, image, metadataBytes, batchChunks(content));
     },
   };
 }

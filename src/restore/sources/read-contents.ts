@@ -27,6 +27,9 @@ export interface Contents {
   readonly objects: readonly KubernetesObject[];
 }
 
+/** Stands for a digest that is not known until the whole disk has been read. */
+export const unknownDigest = `sha256:${'0'.repeat(64)}`;
+
 /** The size limit of a Secret. */
 const maxPackedBytes = 1024 ** 2;
 const maxUnpackedBytes = 128 * 1024 ** 2;

@@ -20,6 +20,7 @@ import { isHostError } from '../../../src/hostagent/exec/host-error.ts';
 import { createHost, type Host } from '../../../src/hostagent/host.ts';
 import type { StorageDriver, StorageStep } from '../../../src/hostagent/storage/driver.ts';
 import { readOffer, type VolumeSource } from '../../../src/hostagent/transfer/volume-transfer.ts';
+import { describeIncremental } from '../../support/contracts/incremental-contract.ts';
 import {
   describeTransfer,
   received,
@@ -59,7 +60,7 @@ describe('host: hostagent: transfers', function () {
     for (const driver of drivers.map((name) => storage[name])) {
       for (const name of [`from-${driver.name}`, `to-${driver.name}`]) {
         const pool = { name, uid: crypto.randomUUID(), source: driver.defaultSource(places.pools, name) };
-        await driver.apply(pool, { action: 'createPool', sizeBytes: 256 * mib }, signal);
+        await driver.apply(pool, { action: 'createPool', sizeBytes: 512 * mib }, signal);
         ends.set(name, { driver, pool });
       }
     }
@@ -88,6 +89,14 @@ describe('host: hostagent: transfers', function () {
     () => end('from', 'btrfs'),
     () => end('to', 'btrfs'),
   );
+
+  for (const driver of drivers)
+    describeIncremental(
+      driver,
+      () => end('from', driver),
+      () => end('to', driver),
+      Number(process.env['MUSTER_ROUNDS'] ?? 3),
+    );
 
   async function prepare(fromDriver: StorageDriver['name'], toDriver: StorageDriver['name'], script: string) {
     const [from, to] = [end('from', fromDriver), end('to', toDriver)];
@@ -210,32 +219,34 @@ describe('host: hostagent: transfers', function () {
     assert.equal(await runInVolume(pair.to, received, 'cat inner/letter; stat -c %i inner'), 'kept\n256\n');
   });
 
-  it('captures in a dir pool each change that was made between the first pass and the freeze', async () => {
-    const fill = `${cases[0]?.script} mkdir tree gone linked; touch tree/a gone/a linked/a file; echo old | tee same >moved; yes | head -c 5M | tee large shorter >sparse`;
-    const change = `touch -r same stamp; echo new >same; touch -r stamp same; mv moved tree/a; echo new | dd of=large conv=notrunc status=none
+  for (const link of ['ln top/plain third', ':'])
+    it(`captures in a dir pool each change between the first pass and the freeze, ${link === ':' ? 'without' : 'with'} a new hard link`, async () => {
+      const fill = `${cases[0]?.script} mkdir tree gone linked; touch tree/a gone/a linked/a file; echo old | tee same >moved; yes | head -c 5M | tee large shorter >sparse`;
+      const change = `touch -r same stamp; echo new >same; touch -r stamp same; mv moved tree/a; echo new | dd of=large conv=notrunc status=none
       truncate -s 4500K shorter; fallocate -p -l 1M sparse; truncate -s 9M sparse; echo end >>sparse; chmod u+s large
-      rm -r gone file linked top/link; mkdir file top/link; touch file/a gone top/link/a; ln -s tree linked; ln top/plain third; chmod 700 tree`;
-    await using pair = await prepare('dir', 'dir', fill);
-    const { driver, pool } = pair.from;
-    // Recent files are always copied again.
-    await elapse(5_100, 'expiry');
-    const writers = {
-      wantsPrecopy: true,
-      async pause(fix: () => Promise<void>) {
-        await runInVolume(pair.from, sent, change);
-        const identify = () => runAsHostRoot(pool.source, "stat -c '%i %w' */.new-*/rootfs/large");
-        const first = identify();
-        await fix();
-        assert.equal(identify(), first, 'a large file is patched in place');
-      },
-    };
-    await driver.apply(pool, { action: 'createSnapshot', volume: sent, snapshot: 's', writers }, signal);
-    const read = () => runInVolume(pair.from, sent, `${describeTree} cksum same large shorter sparse tree/a`);
-    const frozen = await read();
-    await runInVolume(pair.from, sent, 'find . -mindepth 1 -delete');
-    await driver.apply(pool, { action: 'restoreSnapshot', volume: sent, snapshot: 's' }, signal);
-    assert.equal(await read(), frozen);
-  });
+      rm -r gone file linked top/link; mkdir file top/link; touch file/a gone top/link/a; ln -s tree linked; ${link}; chmod 700 tree`;
+      await using pair = await prepare('dir', 'dir', fill);
+      const { driver, pool } = pair.from;
+      // Recent files are always copied again.
+      await elapse(5_100, 'expiry');
+      const writers = {
+        wantsPrecopy: true,
+        async pause(fix: () => Promise<void>) {
+          await runInVolume(pair.from, sent, change);
+          const identify = () => runAsHostRoot(pool.source, "stat -c '%i %w' */.new-*/rootfs/large");
+          const first = identify();
+          await fix();
+          assert.equal(identify(), first, 'a large file is patched in place');
+        },
+      };
+      await driver.apply(pool, { action: 'createSnapshot', volume: sent, snapshot: 's', writers }, signal);
+      const read = () =>
+        runInVolume(pair.from, sent, `${describeTree} cksum same large shorter sparse tree/a`);
+      const frozen = await read();
+      await runInVolume(pair.from, sent, 'find . -mindepth 1 -delete');
+      await driver.apply(pool, { action: 'restoreSnapshot', volume: sent, snapshot: 's' }, signal);
+      assert.equal(await read(), frozen);
+    });
 
   it('replaces by files the state of a TPM that a stream has brought', async () => {
     await using pair = await prepare('btrfs', 'btrfs', 'echo old >../tpm-1');

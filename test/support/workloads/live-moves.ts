@@ -25,7 +25,7 @@ export const moments: readonly Moment[] = [
   inPhase('Stopping'),
   {
     name: 'the copy of the disk',
-    isReached: ({ message = '' }) => message.includes('disk left'),
+    isReached: ({ message = '' }) => message.includes('its disk: '),
     bandwidth: '20Mbit',
   },
   {

@@ -9,6 +9,7 @@ import { nameSource } from '../../../api/storage/snapshot-source.ts';
 import { formatTable } from '../../../base/format-table.ts';
 import { watchUntil } from '../../../runtime/watch-until.ts';
 import type { ClusterConnection } from '../../shared/cluster-connection.ts';
+import { noteContinuing } from '../../shared/interrupt-note.ts';
 import { isWorthShowing, openProgressLine } from '../../shared/progress-line.ts';
 import { UsageError } from '../../../base/usage-error.ts';
 
@@ -52,6 +53,10 @@ export async function waitForSnapshot(
 ): Promise<Snapshot> {
   const { name, uid } = created.metadata;
   const startMs = performance.now();
+  using _ = noteContinuing(
+    'the snapshot',
+    `kubectl delete snapshot -n ${created.metadata.namespace ?? ''} ${name}`,
+  );
   using line = openProgressLine();
   return await watchUntil(connection, snapshots, created.metadata, (seen) => {
     if (seen === undefined || seen.metadata.uid !== uid)

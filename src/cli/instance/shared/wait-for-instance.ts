@@ -1,7 +1,7 @@
 import type { Instance } from '../../../api/generated/instance.ts';
 import { instances } from '../../../api/generated/resources.ts';
 import type { ClusterConnection } from '../../shared/cluster-connection.ts';
-import { isWorthShowing, openProgressLine } from '../../shared/progress-line.ts';
+import { isWorthShowing, openProgressLine, hasBytes } from '../../shared/progress-line.ts';
 import { findUnplaced, type Progress, type Waiting } from '../../../api/instance/instance-progress.ts';
 import { watchUntil } from '../../../runtime/watch-until.ts';
 
@@ -47,7 +47,7 @@ export async function waitForInstance(
     // Work that reports its progress may take any time, as long as it advances.
     if (isNews && isCopying(instance)) endMs = nowMs + timeoutMs;
     if (nowMs > endMs) throw explainPatience(name, message);
-    if (isWorthShowing(nowMs - last.sinceMs)) line.show(`${name}: ${message}`);
+    if (isWorthShowing(nowMs - last.sinceMs) || hasBytes(message)) line.show(`${name}: ${message}`);
     return undefined;
   });
   return found;

@@ -1,8 +1,9 @@
 import { isSharedDriver } from '../../../api/storage/is-shared-driver.ts';
 import { HostError, isHostError } from '../../exec/host-error.ts';
 import type { ImageStore } from '../../image/image-store.ts';
-import type { Jobs } from '../../jobs.ts';
+import type { Jobs, ReportProgress } from '../../jobs.ts';
 import type { RecordStore } from '../../record-store.ts';
+import type { StandbyBases } from '../../standby/standby-bases.ts';
 import type { PoolObservation, StorageStep, VolumeOrigin } from '../../storage/driver.ts';
 import type { IdBook } from '../../storage/id-book.ts';
 import { locatePool, type LocatedPool, type StorageDrivers } from '../../storage/locate-pool.ts';
@@ -27,6 +28,7 @@ export interface InstanceDisksDeps {
   readonly records: RecordStore<PoolRecord>;
   readonly store: Pick<ImageStore, 'find'>;
   readonly jobs: Jobs;
+  readonly bases?: StandbyBases;
   readonly ids?: Pick<IdBook, 'hold' | 'release'> | undefined;
   /** Whether a shared pool's volume has no owner. Other shared volumes are not listed, because most belong to other members. */
   readonly isOrphan?: (pool: string, volume: string) => boolean;
@@ -57,6 +59,7 @@ export function createInstanceDisks({
   records,
   store,
   jobs,
+  bases,
   ids,
   isOrphan,
   isLockStale,
@@ -157,9 +160,14 @@ export function createInstanceDisks({
     return found.rootfs;
   }
 
-  async function apply(name: string, step: StorageStep, signal: AbortSignal): Promise<void> {
+  async function apply(
+    name: string,
+    step: StorageStep,
+    signal: AbortSignal,
+    report?: ReportProgress,
+  ): Promise<void> {
     const { driver, pool } = await requirePlace(name);
-    await driver.apply(pool, step, signal);
+    await driver.apply(pool, step, signal, report);
   }
 
   /** Repeats work that finds the pool full, for as long as the trash gives up space. */
@@ -245,8 +253,9 @@ export function createInstanceDisks({
 
     async receive(pool, reception, signal, report) {
       const place = await requirePlace(pool);
+      const whole = { bases: (await bases?.list(pool, reception.volume)) ?? [], ...withLayout(reception) };
       await withSpace(place, reception, signal, () =>
-        place.driver.receive(place.pool, withLayout(reception), signal, report),
+        place.driver.receive(place.pool, whole, signal, report),
       );
     },
 
@@ -323,10 +332,10 @@ export function createInstanceDisks({
     },
 
     takeSnapshots([on = '', ...alsoOn], request, work) {
-      return jobs.ensure({ on, alsoOn, ...request }, (_report, signal) =>
+      return jobs.ensure({ on, alsoOn, ...request }, (report, signal) =>
         work(
           (pool, snapshot, writers) =>
-            apply(pool, { action: 'createSnapshot', ...snapshot, writers }, signal),
+            apply(pool, { action: 'createSnapshot', ...snapshot, writers }, signal, report),
           signal,
         ),
       );
@@ -341,6 +350,8 @@ export function createInstanceDisks({
     },
 
     giveUp: (volume) => jobs.cancel(volume),
+
+    findProgress: (volume, doing) => (jobs.isBusy(volume) ? jobs.find({ on: volume, doing }) : undefined),
 
     isAtWork: (volume, doing) => jobs.find({ on: volume, doing }) !== undefined,
 
@@ -417,6 +428,9 @@ export function createInstanceDisks({
       jobs.ensure(removal, async (_report, until) => {
         using _ = isHeld ? ids?.hold(volume) : undefined;
         for (const { driver, pool, step } of work) {
+          // A base only saves time, so it must not keep a disk from being removed.
+          for (const keeping of (await bases?.planKeeping(pool.name, volume)) ?? [])
+            await driver.apply(pool, keeping, until).catch(() => undefined);
           await driver.apply(pool, step, until).catch(async (error: unknown) => {
             if (isUnusedByOtherMembers !== true || !isHostError(error, 'InUse')) throw error;
             await driver.apply(pool, { action: 'attachVolume', name: volume, isTakeover: true }, until);

@@ -92,6 +92,8 @@ export interface InstanceDisks {
   findReplacement(volume: string): string | undefined;
   /** Cancels the volume's job. */
   giveUp(volume: string): Promise<void>;
+  /** Returns the progress of the volume's current job, if it has this description. */
+  findProgress(volume: string, doing: string): string | undefined;
   /** Whether the volume's current job has this description. */
   isAtWork(volume: string, doing: string): boolean;
   /** Packs a snapshot's root file system: see `StorageDriver.pack`. */

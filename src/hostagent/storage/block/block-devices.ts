@@ -1,5 +1,6 @@
 import type { DiskUsage } from '../disk-usage.ts';
 import type { Freshness, PoolRef, PoolUsage, StorageStep } from '../driver.ts';
+import type { ChangedRange } from '../tracked-snapshot.ts';
 
 /**
  * The interface of a block storage backend. A pool is a flat set of independent, writable disks: volumes, snapshots, images
@@ -46,9 +47,26 @@ export interface BlockDevices {
   unmap(pool: PoolRef, disk: Disk, signal: AbortSignal): Promise<void>;
   /** Throws `Busy` while the device is open. Backends whose `remove` also unmaps define this, and callers then skip `unmap`. */
   requireUnused?(pool: PoolRef, disk: Disk, signal: AbortSignal): Promise<void>;
+  /** Returns undefined if this pool cannot tell which blocks have changed. */
+  trackChanges?(pool: PoolRef, volume: Disk, signal: AbortSignal): ChangeTracker | undefined;
+}
+
+/** The changes of one volume. See `TrackedSnapshot`. */
+export interface ChangeTracker {
+  list(snapshot: MarkedDisk, baseline: string | undefined): AsyncIterable<ChangedRange>;
+  keep?(snapshot: MarkedDisk, baseline: string): Promise<void>;
+  /** Removes a baseline or a mark, if it exists. */
+  drop?(name: string): Promise<void>;
+}
+
+export interface MarkedDisk extends Disk {
+  /** See `Cloning.mark`. */
+  readonly mark: string;
 }
 
 export interface Cloning {
+  /** A backend that cannot compare its clones keeps the present state of `from` under this name, until it is dropped. */
+  readonly mark?: string | undefined;
   /** The clone is a snapshot and will never be written to, so it keeps the content that `from` has now. */
   readonly isFinal?: boolean;
   /** A backend that copies slowly calls this as soon as later writes to `from` can no longer reach the clone. */

@@ -12,6 +12,7 @@ import type { TreeDriverDeps, Trees } from '../content/trees.ts';
 import { classifyPoolSource } from '../backing-store.ts';
 import { createBtrfsDisks } from './btrfs-disks.ts';
 import { createBtrfsStreams } from './btrfs-streams.ts';
+import { openSubvolume } from './open-subvolume.ts';
 
 export interface BtrfsDriverDeps extends Omit<TreeDriverDeps, 'trees'> {
   /** Holds the mount points of pools on a disk or in a file. */
@@ -83,6 +84,7 @@ export function createBtrfsDriver(deps: BtrfsDriverDeps): StorageDriver {
     measureVolume: (pool, ...rest) => volumes.measureVolume(mounted(pool), ...rest),
     grow: (pool, sizeBytes, signal) => disks.grow(pool, mounted(pool).source, sizeBytes, signal),
     pack: (pool, ...rest) => volumes.pack(mounted(pool), ...rest),
+    openTracked: (pool, ...rest) => openSubvolume(tools, mounted(pool), ...rest),
     send: (pool, sending, signal) => sendTree(tools, mounted(pool), sending, signal),
     receive: (pool, reception, signal, report) =>
       orDrop(pool, receiveTree(tools, mounted(pool), reception, signal, report), signal),

@@ -33,6 +33,10 @@ done
 `;
 
 const openScript = 'exec btrfs -q subvolume snapshot -- "$1"/.out-*@"$2" "$3"';
+// A read-only snapshot keeps the UUID by which the sender knows the subvolume.
+const keepScript = 'exec btrfs -q subvolume snapshot -r -- "$1"/.out-*@"$2" "$3"';
+const readParentScript =
+  'tag=$(readlink -- "$1/parent") && ls -d -- "$1"/.out-*@"$tag" >/dev/null && echo "$tag"; exit 0';
 const removalScript = 'exec btrfs -q subvolume delete -- "$1"/.out-* "$1"';
 
 /**
@@ -51,6 +55,10 @@ export function createBtrfsStreams(files: PoolFiles): TreeStreams {
       doing: `sending ${directory}`,
     }),
     findParent: async (inbox, signal) => (await run(parentScript, [inbox], signal)) || undefined,
+    readParent: async (inbox, signal) => (await run(readParentScript, [inbox], signal)) || undefined,
+    async keep(inbox, tag, kept, signal) {
+      await run(keepScript, [inbox, tag, kept], signal);
+    },
     describeReceiving: (inbox, tag) => ({
       program: 'sh',
       args: ['-c', receiveScript, 'receive', inbox, tag],

@@ -11,6 +11,7 @@ import type { MountedTools } from '../mounted/pool-work.ts';
 import { isRawDisk } from '../raw/raw-device.ts';
 import { createCephTools, askJson, type CephTools, wholeDiskMs } from './ceph-tools.ts';
 import { createPool, deletePool, listImages } from './osd-pool.ts';
+import { trackImage } from './rbd-changes.ts';
 import {
   cloneImage,
   createImage,
@@ -76,14 +77,15 @@ export function createCephDriver({ mappingsDirectory, ...deps }: CephDriverDeps)
       await createImage(on(pool, signal), describeDisk(name).id, sizeBytes);
       return describeDisk(name);
     },
-    async clone(pool, from, name, signal) {
-      await cloneImage(on(pool, signal), from, describeDisk(name).id);
+    async clone(pool, from, name, signal, how) {
+      await cloneImage(on(pool, signal), from, describeDisk(name).id, how?.mark);
       return describeDisk(name);
     },
     rename: (pool, disk, name, signal) => rename(on(pool, signal), disk, describeDisk(name).id),
     resize: (pool, disk, sizeBytes, signal) => mappings.resize(on(pool, signal), disk, sizeBytes),
     remove: (pool, disk, signal) => remove(on(pool, signal), disk),
     map: (pool, disk, { isTakeover }, signal) => mappings.map(on(pool, signal), disk, isTakeover),
+    trackChanges: (pool, volume, signal) => trackImage(on(pool, signal), deps.sessions, volume),
     join: (pool, disk, signal) => mappings.join(on(pool, signal), disk),
     unmap: (pool, disk, signal) => mappings.unmap(on(pool, signal), disk),
   };

@@ -30,9 +30,9 @@ export async function createImage(tools: CephTools, image: string, sizeBytes: nu
   await takeName(tools, image, ['create', image, `--size=${sizeBytes}B`, ...listLayoutArgs(tools)]);
 }
 
-export async function cloneImage(tools: CephTools, from: Disk, image: string): Promise<void> {
+export async function cloneImage(tools: CephTools, from: Disk, image: string, mark?: string): Promise<void> {
   const isAtRest = from.name.includes('@');
-  await (isAtRest ? cloneAtRest : cloneInUse)(tools, from.id, image);
+  await (isAtRest ? cloneAtRest(tools, from.id, image) : cloneInUse(tools, from.id, image, mark));
   if (from.name.startsWith(imagePrefix)) return;
   const inherited = await unlessSaid(
     /failed to get metadata .*\(2\)/,
@@ -55,11 +55,11 @@ async function cloneAtRest(tools: CephTools, from: string, image: string): Promi
   await clone(tools, base, image);
 }
 
-async function cloneInUse(tools: CephTools, from: string, image: string): Promise<void> {
-  const moment = await takeMoment(tools, from, image);
+async function cloneInUse(tools: CephTools, from: string, image: string, mark?: string): Promise<void> {
+  const moment = await takeMoment(tools, from, mark ?? image);
   await clone(tools, moment, image);
   // Ceph keeps the snapshot hidden for as long as the clone needs it.
-  await snap(tools, 'rm', moment);
+  if (mark === undefined) await snap(tools, 'rm', moment);
 }
 
 /** Creates and returns an RBD snapshot that is named after the clone that it is for, so no other operation uses it. */
@@ -144,7 +144,7 @@ async function removeOnceUnwatched(
   }
 }
 
-function locate({ namespace, osdPool }: CephTools, image: string): string {
+export function locate({ namespace, osdPool }: CephTools, image: string): string {
   return `${osdPool}/${namespace}/${image}`;
 }
 

@@ -29,32 +29,44 @@ problems=$(LD_PRELOAD=$3 cp -a -u --reflink=auto -T -- "$1" "$2" 2>&1) || {
 [ -d "$2/rootfs" ] || { echo "$1 has no root file system" >&2; exit 1; }
 `;
 
-// Lists each file with its inode and ctime, which a program cannot preserve, and then copies. The list leaves out the files
+// Lists each entry with its inode and ctime, which a program cannot preserve, copies, and lists the copy. The first list leaves out the files
 // of the last seconds, because a write may still be under way. A write through mmap sets the ctime only if its page has
 // been flushed, which never happens on tmpfs. Errors are left to the second pass, which repeats whatever is missing.
 const precopyScript = `
 cd -- "$1" || exit
 [ "$(stat -f -c %T .)" = tmpfs ] ||
-  find ./rootfs -type f ! -newerct '5 seconds ago' -printf '%i %C@ %p\\0' 2>/dev/null | sort -z -T "$2" -S 64M >"$2/index"
-touch -- "$2/index" && sync -f . || exit
-LD_PRELOAD=$3 cp -a --reflink=auto -T -- "$1" "$2" 2>/dev/null || [ $? = 1 ]
+  find ./rootfs ! -newerct '5 seconds ago' -printf '%i,%C@ %y,%n %p\\0' 2>/dev/null | sort -z -T "$2" -S 64M >"$2/index"
+touch -- "$2/index" "$2/index.copied" && sync -f . || exit
+problems=$(LD_PRELOAD=$3 cp -a --reflink=auto -T -- "$1" "$2" 2>&1) || [ $? = 1 ] || exit
+cd -- "$2" || exit
+printf %s "$problems" | grep -q -v -e ': No such file or directory$' -e '^ERROR: ld.so: ' ||
+  find ./rootfs -printf '%T@ %y,%n %p\\0' | sort -z -T . -S 64M >index.copied
 `;
 
 // Patches the large changed files, and removes the copies of the others, because rsync would trust their size and mtime. cp
-// brings large new files, because it is faster and can share blocks. rsync exits with 24 if a file vanished, which means that
-// the freeze has ended. A container's IDs cannot run muster-disk from a private home directory.
+// brings large new files, because it is faster and can share blocks. rsync then gets the entries that have changed or that the
+// first pass lacks, or everything if one has several names. It exits with 24 if a file vanished, which means that the freeze has
+// ended. A container's IDs cannot run muster-disk from a private home directory.
 const changesScript = `#!/bin/bash
 set -e -o pipefail
 cd -- "$1"
-find . -ignore_readdir_race -type f -printf '%i %C@ %p\\0' | sort -z -T "$2" -S 64M |
-  comm -z -13 "$2/index" - | cut -z -d ' ' -f 3- |
+find . -ignore_readdir_race -printf '%i,%C@ %y,%n %p\\0' -fprintf "$2/index.now" '%T@ %y,%n %p\\0' | sort -z -T "$2" -S 64M |
+  comm -z -13 "$2/index" - >"$2/index.changed"
+sed -z -n 's/^[^ ]* f[^ ]* //p' "$2/index.changed" |
   if [ -x "$4" ]; then "$4" patch "$1" "$2"; else cat; fi >"$2/changed"
 cd -- "$2"
+sort -z -T . -S 64M index.now | comm -z -13 index.copied - >>index.changed
 { xargs -0 -r -a changed rm -rf -- 2>&1 || [ $? = 123 ]; } | { ! grep -Ev ': (Too many levels of symbolic links|Not a directory)$' >&2; }
 cd -- "$1"
 find -files0-from "$2/changed" -size +4M -links 1 -exec cp -a --reflink=auto --parents -t "$2" -- {} + 2>/dev/null || :
-rm -- "$2/index" "$2/changed"
-rsync -lHogDtpAXXrS --numeric-ids --delete --force --modify-window=-1 -- "$1/" "$2/" || [ $? = 24 ]
+cd -- "$2"
+is_partial=false
+[ ! -s index.copied ] || grep -z -a -q -v -E '^[^ ]* (d|.,1 )' index.changed || is_partial=true
+exec <index.changed
+rm -- index index.* changed
+rsync=(rsync -lHogDtpAXXS --numeric-ids --delete --force --modify-window=-1)
+{ $is_partial && sed -z -E '/^[^ ]* d/s,$,/,; s/^[^ ]* [^ ]* //' | "\${rsync[@]}" --from0 --files-from=- -- "$1/" "$2/" 2>/dev/null; } ||
+  "\${rsync[@]}" --recursive -- "$1/" "$2/" || [ $? = 24 ]
 [ -d "$2/rootfs" ] || { echo "$1 has no root file system" >&2; exit 1; }
 `;
 

@@ -9,6 +9,7 @@ import { volumesOf } from '../pool-files.ts';
 import { auditTree } from './audit-tree.ts';
 import { flushFiles } from './copy-files.ts';
 import { readImageSubvolumes, recreateSubvolumes } from './subvolumes.ts';
+import { trackCopy } from './track-copy.ts';
 import { findEntry, lookInto, nameImage, nameSnapshot, withDraft } from './tree-entries.ts';
 import { giveTo, workerOf } from './tree-owners.ts';
 import {
@@ -52,10 +53,11 @@ export async function fill(
       return;
     }
     case 'snapshot':
-      await trees.copy(findEntry(pool, entries, nameSnapshot(from)), draft, own, signal);
-      return;
-    case 'volume':
-      await trees.copy(findEntry(pool, entries, from.volume), draft, own, signal);
+    case 'volume': {
+      const origin = findEntry(pool, entries, from.kind === 'volume' ? from.volume : nameSnapshot(from));
+      using _ = trackCopy(deps, { from: origin, to: draft }, report);
+      await trees.copy(origin, draft, own, signal);
+    }
   }
 }
 

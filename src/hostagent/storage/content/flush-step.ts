@@ -18,6 +18,7 @@ const scopes: Readonly<Record<StorageStep['action'], 'directory' | 'fileSystem' 
   deleteVolume: 'directory',
   detachVolume: 'nothing',
   growDisk: 'fileSystem',
+  keepBase: 'directory',
   limitVolume: 'fileSystem',
   openPool: 'nothing',
   rebuildVolume: 'directory',

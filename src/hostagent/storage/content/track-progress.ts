@@ -1,4 +1,5 @@
 import { readFile, readlink, stat } from 'node:fs/promises';
+import { type Amount, createProgressMeter } from '../../../api/formats/progress.ts';
 import type { Clock } from '../../../base/clock.ts';
 import type { ReportProgress } from '../../jobs.ts';
 
@@ -7,10 +8,11 @@ const everyMs = 1_000;
 /** Reports every second, until it is disposed, how much of its input file a command has read. */
 export function trackProgress(clock: Clock, file: string, report: ReportProgress): Disposable {
   const held = { cancel: (): void => undefined, isOver: false };
+  const describe = createProgressMeter(clock, 'unpacked');
   const look = async (): Promise<void> => {
-    const percent = await readPercent(file).catch(() => undefined);
+    const amount = await readAmount(file).catch(() => undefined);
     if (held.isOver) return;
-    if (percent !== undefined) report(`${percent} %`);
+    if (amount !== undefined) report(describe(amount));
     wait();
   };
   const wait = (): void => {
@@ -26,12 +28,12 @@ export function trackProgress(clock: Clock, file: string, report: ReportProgress
 }
 
 /** Reads the file offset from /proc. Commands are children of the broker, which is a child of this process. */
-async function readPercent(file: string): Promise<number | undefined> {
+async function readAmount(file: string): Promise<Amount | undefined> {
   for (const broker of await childrenOf(`${process.pid}`)) {
     for (const pid of await childrenOf(broker)) {
       if ((await readlink(`/proc/${pid}/fd/0`).catch(() => '')) !== file) continue;
       const [, position] = /^pos:\s*(\d+)/.exec(await readFile(`/proc/${pid}/fdinfo/0`, 'utf8')) ?? [];
-      return Math.floor((100 * Number(position)) / (await stat(file)).size);
+      return { doneBytes: Number(position), totalBytes: (await stat(file)).size };
     }
   }
   return undefined;

@@ -21,6 +21,7 @@ import {
   requireUnused,
   measureDisk,
 } from './lvm-volumes.ts';
+import { listThinMappings } from './thin-changes.ts';
 import { finishZeroing, needsZeroing, resizeZeroed, zeroesNewBlocks, zeroVolume } from './zero-volumes.ts';
 
 const listed = 'vg_tags,lv_name,lv_tags,lv_suspended';
@@ -64,6 +65,10 @@ export function createLvmDriver(deps: Omit<MountedTools, 'fileSystems'>): Storag
       return activate(at(pool, signal), disk);
     },
     unmap: (pool, disk, signal) => deactivate(at(pool, signal), disk),
+    trackChanges: (pool, _volume, signal) =>
+      isThin(pool)
+        ? { list: (snapshot) => listThinMappings(at(pool, signal), deps.sessions, snapshot) }
+        : undefined,
     requireUnused: (pool, disk, signal) => requireUnused(at(pool, signal), disk),
   };
   const driver = createBlockDriver({

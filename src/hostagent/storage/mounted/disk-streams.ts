@@ -6,7 +6,8 @@ import type { PoolRef } from '../driver.ts';
 export type StreamCall = Extract<TransferCall, { kind: 'stream' }>;
 
 /** One part of a volume's transfer: a snapshot, or the volume itself. */
-export type StreamPart = Pick<Reception, 'source' | 'tag' | 'volume'> & Pick<StreamCall, 'snapshot'>;
+export type StreamPart = Pick<Reception, 'bases' | 'source' | 'tag' | 'volume'> &
+  Pick<StreamCall, 'snapshot'>;
 
 /**
  * Returns the format of a volume whose file system and raw disk are sent as two streams. An earlier release does not know that

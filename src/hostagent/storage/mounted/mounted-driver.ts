@@ -16,10 +16,14 @@ import { receiveDisk } from './receive-disk.ts';
 import { findPackingRights, packDisk, sendDisk } from './send-disk.ts';
 import { ensureSpace } from './sizes.ts';
 import { measureVolume, releaseSpace } from './space.ts';
+import { findTracker, openTrackedDisk } from './track-disk.ts';
 import { applyVolumeStep } from './volume-steps.ts';
 
 export type MountedDriverDeps = MountedTools & Pick<StorageDriver, 'defaultSource' | 'name'>;
-export type MountedDriver = Required<Pick<StorageDriver, 'ensureSpace' | 'pack'>> & StorageDriver;
+export type MountedDriver = Required<
+  Pick<StorageDriver, 'dropBaseline' | 'ensureSpace' | 'openTracked' | 'pack'>
+> &
+  StorageDriver;
 
 /** Each volume and each snapshot is a file system. When mounted, it has the same layout as a volume's directory on btrfs. */
 export function createMountedDriver({ name, defaultSource, ...given }: MountedDriverDeps): MountedDriver {
@@ -53,6 +57,9 @@ export function createMountedDriver({ name, defaultSource, ...given }: MountedDr
       const rights = await findPackingRights(work, snapshot);
       return Readable.from(packDisk(work, snapshot, rights, packing), { objectMode: false });
     },
+    openTracked: (pool, snapshot, signal) => openTrackedDisk(begin(pool, signal), snapshot),
+    dropBaseline: async (pool, volume, baseline, signal) =>
+      findTracker(await look(begin(pool, signal)), volume)?.drop?.(baseline),
     join: (pool, volume, signal) =>
       inTurnAsFound(begin(pool, signal), volume, (turn) => joinVolume(turn, volume)),
     async ensureSpace(pool, volume, wanted, signal) {

@@ -1,10 +1,18 @@
 import { join } from 'node:path';
 import { isHostError } from '../../exec/host-error.ts';
 import { receiveForeign } from '../../transfer/foreign-snapshot.ts';
-import { counted, dropIndexScript } from '../../transfer/receive-tree.ts';
+import { dropIndexScript } from '../../transfer/receive-tree.ts';
 import { isTooLarge } from '../../transfer/sync-blocks.ts';
 import { receiveFiles, receiveState } from '../../transfer/sync-files.ts';
-import { nameArriving, volumeOfTransfer } from '../../transfer/transfer-entries.ts';
+import {
+  nameArriving,
+  volumeOfTransfer,
+  isSent,
+  listBaseEntries,
+  nameSent,
+  tagStream,
+} from '../../transfer/transfer-entries.ts';
+import { withProgress } from '../../transfer/transfer-progress.ts';
 import type { ForeignOrigin, Reception, VolumeSource } from '../../transfer/volume-transfer.ts';
 import type { Disk } from '../block/block-devices.ts';
 import { nameSnapshot, parseSnapshot } from '../content/tree-entries.ts';
@@ -45,6 +53,7 @@ export async function receiveDisk(turn: Turn, asked: Reception): Promise<void> {
   if (isChanging || reception.isRepeated === true) return;
   const now = await look(turn);
   for (const { name } of now.disks) {
+    if (reception.keepsBase === true && isSent(name)) continue;
     const found = parseSnapshot(name);
     const isDeleted = found?.volume === volume && !offer.snapshots.includes(found.snapshot);
     if (isDeleted || volumeOfTransfer(name) === volume) await discard(now, name);
@@ -75,13 +84,16 @@ async function receivePart(turn: Turn, reception: Reception, snapshot: string | 
     reception.disk === undefined
       ? createEmpty(work, draft, sizeBytes)
       : createRaw(work, draft, reception.disk);
-  const [begun, earlier] = [findAlike(nameArriving(name)), findAlike(name)];
+  const begun = findAlike(nameArriving(name));
+  // The files of a snapshot are written in place and compared only by size and time, so they need an empty disk.
+  const bases = snapshot === undefined ? listBaseEntries(reception.bases) : [];
+  const earlier = [name, ...bases].map(findAlike).find((one) => one !== undefined);
   const disk = begun ?? (await begin(turn, name, earlier, create));
   const directory = await mount(turn, disk);
   await giveTo(files, sharedIds, directory, signal);
   const pass = {
     draft: { directory, owner: 0, storedAs: 0, ids: workerOf(sharedIds, idMap) },
-    source: counted(turn, reception.source, turn.report),
+    source: withProgress(turn, reception.source, turn.report),
     isFirst: (begun ?? earlier) === undefined,
     allowance: allowanceOfShape(offer, true),
     offer,
@@ -149,7 +161,7 @@ export async function receiveForeignDisk(
       draft: tree,
       allowance: allowanceOfShape(shape, shape.isShared && from.isTrusted === true),
     };
-    const foreign = { ...from, source: counted(turn, from.source, turn.report) };
+    const foreign = { ...from, source: withProgress(turn, from.source, turn.report) };
     await receiveFitting(
       turn,
       disk,
@@ -167,10 +179,11 @@ async function receiveByStream(
   part: Reception & StreamPart,
 ): Promise<void> {
   const arriving = nameArriving(name);
-  const source = counted(turn, part.source, turn.report);
+  const source = withProgress(turn, part.source, turn.report);
   // Hide the disk of an earlier pass: this stream builds on it, and it is gone by the time the new disk is renamed.
   const disks = turn.disks.filter((disk) => disk.name !== arriving);
-  const isKept = part.isChanging || part.isRepeated === true;
+  const isBase = part.keepsBase === true && part.snapshot === undefined;
+  const isKept = part.isChanging || part.isRepeated === true || isBase;
   await withDraft({ ...turn, disks }, isKept ? arriving : name, async (draft) => {
     const own = await streams.receive(turn.pool, draft, { ...part, source }, turn.signal);
     const disk =
@@ -186,6 +199,9 @@ async function receiveByStream(
   await withDraft(now, name, async (draft) =>
     markOwner(now, await clone(now, requireDisk(now, arriving), draft), part.offer),
   );
+  if (!isBase) return;
+  const kept = nameSent(name, tagStream(part.tag, turn.clock.now()));
+  await turn.fileSystems.rename(turn.pool, requireDisk(now, arriving), kept, turn.signal);
 }
 
 function receiveRawStream(turn: Turn, streams: DiskStreams, draft: string, part: StreamPart): Promise<Disk> {
@@ -194,7 +210,7 @@ function receiveRawStream(turn: Turn, streams: DiskStreams, draft: string, part:
   return streams.receive(
     turn.pool,
     nameRawDisk(draft),
-    { ...part, volume: nameRawDisk(part.volume), source },
+    { ...part, volume: nameRawDisk(part.volume), bases: (part.bases ?? []).map(nameRawDisk), source },
     turn.signal,
   );
 }

@@ -113,7 +113,7 @@ function chooseFormat(turn: Turn, names: readonly string[]): string | undefined 
 }
 
 /** Mounts a disk for reading. If it was not mounted before, it is unmounted when its last reader is done. */
-function borrow(
+export function borrow(
   work: PoolWork,
   name: string,
 ): Promise<AsyncDisposable & { readonly directory: string; readonly turn: Turn }> {

@@ -1,4 +1,5 @@
 import { HostError } from '../../exec/host-error.ts';
+import { planKeepingBase } from '../../transfer/transfer-entries.ts';
 import type { PoolStep } from '../block/block-devices.ts';
 import { growDiskIn, refuseShrinking } from '../content/grow-disk.ts';
 import { nameImage, nameSnapshot, parseSnapshot, requireRenameFits } from '../content/tree-entries.ts';
@@ -12,6 +13,7 @@ import { attach, listHeld, mountAsOwn, unmount, flush } from './mounts.ts';
 import { findDisk, requireDisk, type PoolWork, type Turn } from './pool-work.ts';
 import { receiveForeignDisk } from './receive-disk.ts';
 import { limitVolume, ensureSpace, readShape } from './sizes.ts';
+import { findTracker, nameMark } from './track-disk.ts';
 
 type VolumeStep = Exclude<StorageStep, PoolStep | { action: 'releaseSpace' }>;
 
@@ -62,11 +64,14 @@ async function apply(turn: Turn, name: string, step: VolumeStep): Promise<void> 
     case 'growDisk':
       await growDisk(turn, name, step.sizeBytes);
       return flush(turn, name);
+    case 'keepBase':
+      return keepBase(turn, step);
     case 'deleteVolume':
       return deleteVolume(turn, name);
     case 'createSnapshot':
       return createSnapshot(turn, step);
     case 'deleteSnapshot':
+      if (step.isTracked === true) await findTracker(turn, name)?.drop?.(nameMark(step));
       return discardAll(turn, nameSnapshot(step));
     case 'restoreSnapshot':
       return restore(turn, nameSnapshot(step), name);
@@ -110,8 +115,9 @@ async function createSnapshot(
   const name = nameSnapshot(step);
   if (findDisk(turn, name) !== undefined) return;
   if (step.from?.kind === 'foreign') return receiveForeignDisk(turn, step.volume, name, step.from);
+  const cloning = { isFinal: true, onFixed: turn.onFixed, mark: step.isTracked && nameMark(step) };
   await (step.from === undefined
-    ? placeClone(turn, requireDisk(turn, step.volume), name, { isFinal: true, onFixed: turn.onFixed })
+    ? placeClone(turn, requireDisk(turn, step.volume), name, cloning)
     : fillLike(turn, step.volume, name, step.from));
 }
 
@@ -124,6 +130,23 @@ async function fillLike(turn: Turn, volume: string, name: string, from: VolumeOr
 async function detach(turn: Turn, volume: string): Promise<void> {
   const held = (await listHeld(turn)).filter((name) => subjectOf(name) === volume);
   for (const name of new Set([volume, ...held])) await unmount(turn, name);
+}
+
+/** A raw disk is sent as a stream of its own, and so has its own tag. */
+async function keepBase(
+  turn: Turn,
+  { volume, to }: Extract<StorageStep, { action: 'keepBase' }>,
+): Promise<void> {
+  const names = turn.disks.map(({ name }) => name);
+  await detach(turn, volume);
+  for (const step of [
+    { volume, to },
+    { volume: nameRawDisk(volume), to: nameRawDisk(to) },
+  ]) {
+    const kept = planKeepingBase(names, step);
+    if (kept !== undefined)
+      await turn.fileSystems.rename(turn.pool, requireDisk(turn, kept.from), kept.name, turn.signal);
+  }
 }
 
 /** The volume is renamed last, so its new name proves that the snapshots are renamed too. */

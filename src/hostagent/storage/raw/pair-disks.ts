@@ -15,7 +15,7 @@ export function withRawDisks(backend: FileSystems): FileSystems {
       return { ...listing, disks: pairDisks(listing.disks) };
     },
     async clone(pool, from, name, signal, how) {
-      const first = from.raw === undefined ? how : { ...how, onFixed: undefined };
+      const first = from.raw === undefined ? how : { ...how, mark: undefined, onFixed: undefined };
       const disk = await backend.clone(pool, from, name, signal, first);
       if (from.raw === undefined) return disk;
       return { ...disk, raw: await backend.clone(pool, from.raw, nameRawDisk(name), signal, how) };

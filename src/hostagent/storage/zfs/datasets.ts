@@ -1,4 +1,5 @@
 import { randomBytes } from 'node:crypto';
+import { isSent } from '../../transfer/transfer-entries.ts';
 import { ask, hasSaid, topOf, type ZfsWork } from './zfs-tools.ts';
 
 /** A ZFS file system or snapshot. */
@@ -65,6 +66,11 @@ export async function listDatasets(work: ZfsWork): Promise<DatasetListing> {
 
 export function isSnapshot({ path }: Dataset): boolean {
   return path.includes('@');
+}
+
+/** Whether another member may have this snapshot too. A sent one moves to its clone when its volume is deleted. */
+export function isTransferred({ disk = '', path }: Dataset): boolean {
+  return path.includes(snapshotKinds.received) || (isSent(disk) && path.includes(snapshotKinds.origin));
 }
 
 export function fileSystemOf(path: string): string {

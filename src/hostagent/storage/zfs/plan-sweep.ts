@@ -8,6 +8,7 @@ import {
   snapshotKinds,
   snapshotsOf,
   type Dataset,
+  isTransferred,
 } from './datasets.ts';
 import type { DatasetChange } from './predict-change.ts';
 
@@ -15,16 +16,16 @@ import type { DatasetChange } from './predict-change.ts';
 export function planSweep(datasets: readonly Dataset[], nowMs: number): readonly DatasetChange[] {
   const clones = Map.groupBy(datasets, ({ origin }) => origin);
   const isReceived = ({ path }: Dataset): boolean => path.includes(snapshotKinds.received);
-  const newest = new Map(datasets.filter(isReceived).map((one) => [fileSystemOf(one.path), one]));
+  const newest = new Map(datasets.filter(isTransferred).map((one) => [fileSystemOf(one.path), one]));
   return datasets.flatMap((dataset): readonly DatasetChange[] => {
     const { disk, path } = dataset;
     if (disk === doomedName) return isSnapshot(dataset) ? [] : planRemoval(datasets, clones, path);
     if (disk === undefined || clones.has(path)) return [];
     if (!isSnapshot(dataset))
       return isAbandoned(disk, nowMs) ? [['set', `${nameProperty}=${doomedName}`, path]] : [];
-    // Keep the newest received snapshot as the next stream's base, except on a volume, where it would retain deleted data.
+    // Keep the newest transferred snapshot as the next stream's base, except on a volume, where it would retain deleted data.
     const isBase = disk !== subjectOf(disk) && newest.get(fileSystemOf(path)) === dataset;
-    const isSpent = path.includes(snapshotKinds.origin) || (isReceived(dataset) && !isBase);
+    const isSpent = (path.includes(snapshotKinds.origin) || isReceived(dataset)) && !isBase;
     return isSpent ? [['destroy', path]] : [];
   });
 }

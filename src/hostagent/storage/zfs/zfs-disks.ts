@@ -31,7 +31,7 @@ export interface DiskWork extends ZfsWork {
 }
 
 /** The name prefix of a ZFS snapshot whose clone is never written to. The clone's ID follows the prefix. */
-const finalOrigin = `${snapshotKinds.origin}final-`;
+export const finalOrigin = `${snapshotKinds.origin}final-`;
 
 // The kernel keeps a dataset's kstats for as long as any mount namespace has it mounted.
 const busyScript = `

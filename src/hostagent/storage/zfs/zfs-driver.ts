@@ -12,6 +12,7 @@ import type { FileSystems } from '../mounted/file-systems.ts';
 import { createMountedDriver } from '../mounted/mounted-driver.ts';
 import type { MountedTools } from '../mounted/pool-work.ts';
 import type { DatasetListing } from './datasets.ts';
+import { trackDataset } from './zfs-changes.ts';
 import {
   cloneDisk,
   createDisk,
@@ -57,6 +58,8 @@ export function createZfsDriver(deps: ZfsDriverDeps): StorageDriver {
     send: (pool, ...rest) => of(pool).send(pool, ...rest),
     receive: (pool, ...rest) => of(pool).receive(pool, ...rest),
     pack: (pool, ...rest) => of(pool).pack(pool, ...rest),
+    openTracked: (pool, ...rest) => of(pool).openTracked(pool, ...rest),
+    dropBaseline: (pool, ...rest) => of(pool).dropBaseline(pool, ...rest),
     ensureSpace: (pool, ...rest) => of(pool).ensureSpace(pool, ...rest),
     grow: (pool, sizeBytes, signal) => growPool(on(pool, signal), sizeBytes),
     apply: (pool, step, signal, report) =>
@@ -135,6 +138,7 @@ function createCommon(
     clone: (pool, from, name, signal, how) => cloneDisk(on(pool, signal), from, name, how),
     rename: (pool, disk, name, signal) => renameDisk(on(pool, signal), disk, name),
     remove: (pool, disk, signal) => removeDisk(on(pool, signal), disk),
+    trackChanges: (pool, volume, signal) => trackDataset(on(pool, signal), sessions, volume),
     streams: {
       format,
       describeSending(pool, disk, call, signal) {

@@ -5,7 +5,7 @@ import { nameSent, tagStream } from '../../transfer/transfer-entries.ts';
 import type { Disk } from '../block/block-devices.ts';
 import { subjectOf } from '../mounted/disk-names.ts';
 import type { StreamCall, StreamPart } from '../mounted/disk-streams.ts';
-import { drawId, listAncestors, listDatasets, snapshotKinds } from './datasets.ts';
+import { drawId, listAncestors, listDatasets, snapshotKinds, isTransferred } from './datasets.ts';
 import { cloneSnapshot, listProperties, takeSnapshot, type DiskWork } from './zfs-disks.ts';
 import { topOf } from './zfs-tools.ts';
 
@@ -39,11 +39,11 @@ export async function receiveStream(
   work: DiskWork,
   sessions: SessionRunner,
   name: string,
-  { snapshot, source, tag, volume }: StreamPart,
+  { bases = [], snapshot, source, tag, volume }: StreamPart,
 ): Promise<Disk> {
   const { datasets } = await listDatasets(work);
   const base = datasets.findLast(
-    ({ disk = '', path }) => subjectOf(disk) === volume && path.includes(snapshotKinds.received),
+    (one) => [volume, ...bases].includes(subjectOf(one.disk ?? '')) && isTransferred(one),
   );
   const own = drawId();
   const id = `${topOf(work.pool)}/${own}`;

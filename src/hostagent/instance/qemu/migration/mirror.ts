@@ -1,4 +1,4 @@
-import { humanizeBytes } from '../../../../api/formats/quantity.ts';
+import { createProgressMeter } from '../../../../api/formats/progress.ts';
 import { createDeadline } from '../../../../base/deadline.ts';
 import { HostError } from '../../../exec/host-error.ts';
 import { ignoreRefusal } from '../change-machine.ts';
@@ -43,6 +43,7 @@ export async function awaitMirror(
   signal: AbortSignal,
   report?: ReportMirror,
 ): Promise<void> {
+  const describe = createProgressMeter(clock, 'copied');
   let copiedBytes = 0;
   let mostLeftBytes = 0;
   for (;;) {
@@ -58,7 +59,7 @@ export async function awaitMirror(
     mostLeftBytes = Math.max(mostLeftBytes, leftBytes);
     const isHeadway = Number(offset) > copiedBytes && copiedBytes < mostLeftBytes;
     copiedBytes = Number(offset);
-    report?.(`${humanizeBytes(leftBytes)} of the disk left`, isHeadway);
+    report?.(`its disk: ${describe({ doneBytes: copiedBytes, totalBytes: Number(len) })}`, isHeadway);
     await clock.sleep(lookMs, signal);
   }
 }

@@ -1,0 +1,55 @@
+import type { Clock } from '../../base/clock.ts';
+import { formatAge } from './human-age.ts';
+import { humanizeBytes } from './quantity.ts';
+
+export interface Amount {
+  readonly doneBytes: number;
+  readonly totalBytes?: number | undefined;
+  /** Less may be needed, because only differences are sent, or the data is compressed. */
+  readonly isUpperBound?: boolean;
+}
+
+/** A rate over a shorter time would mostly measure buffers. */
+const shortestMs = 2_000;
+
+/** Returns a function that describes one piece of work, such as `1.0GiB of 4.0GiB read (25 %), about 3m left`. */
+export function createProgressMeter(
+  clock: Pick<Clock, 'monotonicMs'>,
+  verb: string,
+): (amount: Amount) => string {
+  let first: { readonly atMs: number; readonly bytes: number } | undefined;
+  return ({ doneBytes, totalBytes = 0, isUpperBound = false }) => {
+    const nowMs = clock.monotonicMs();
+    if (first === undefined || doneBytes <= first.bytes) first = { atMs: nowMs, bytes: doneBytes };
+    const done = humanizeBytes(doneBytes);
+    // An estimate that has been exceeded says nothing.
+    if (totalBytes === 0 || doneBytes > totalBytes) return `${done} ${verb}`;
+    const share = isUpperBound
+      ? `${done} of at most ${humanizeBytes(totalBytes)} ${verb}`
+      : `${done} of ${humanizeBytes(totalBytes)} ${verb} (${Math.floor((100 * doneBytes) / totalBytes)} %)`;
+    const elapsedMs = nowMs - first.atMs;
+    if (elapsedMs < shortestMs) return share;
+    const seconds = Math.ceil((elapsedMs * (totalBytes - doneBytes)) / (doneBytes - first.bytes) / 1_000);
+    return `${share}, ${isUpperBound ? 'up to' : 'about'} ${formatAge(seconds)} left`;
+  };
+}
+
+/** Passes the chunks on, and reports their progress every few seconds. */
+export async function* withReports<T extends Uint8Array>(
+  clock: Pick<Clock, 'monotonicMs'>,
+  chunks: AsyncIterable<T>,
+  { verb, totalBytes }: { readonly verb: string; readonly totalBytes: number },
+  report: (progress: string) => unknown,
+): AsyncGenerator<T> {
+  const describe = createProgressMeter(clock, verb);
+  let doneBytes = 0;
+  let reportedMs = clock.monotonicMs();
+  describe({ doneBytes });
+  for await (const chunk of chunks) {
+    doneBytes += chunk.length;
+    yield chunk;
+    if (clock.monotonicMs() - reportedMs < shortestMs) continue;
+    await report(describe({ doneBytes, totalBytes }));
+    reportedMs = clock.monotonicMs();
+  }
+}

@@ -1,0 +1,48 @@
+// An image never changes, so the backups in one repository share its restic snapshot.
+import { images } from '../api/generated/resources.ts';
+import { BackupDirectory } from './backup-directory.ts';
+import type { BackupIndex, BackupItem, BackupLabel, Subject } from './backup-index.ts';
+import type { ContentDeps } from './open-content.ts';
+import type { Repository, RepositoryPlace, Work } from './restic/repository.ts';
+import type { SavedContent } from './restic/save-content.ts';
+
+/** Their IDs must fit into a backup's label. Further images are saved by each backup. */
+const maxShared = 500;
+
+export function listImageSnapshots({ items }: BackupIndex): readonly string[] {
+  const saved = items.flatMap(({ kind, restic }) => (kind === 'Image' ? (restic ?? []) : []));
+  // Those of earlier backups have added nothing, and must be listed, because no tag keeps them.
+  const sharedFirst = saved.toSorted((a, b) => a.addedBytes - b.addedBytes);
+  return sharedFirst.slice(0, maxShared).map(({ snapshot }) => snapshot);
+}
+
+/** Returns the images of the last backup that the next one may use. */
+export async function listSavedImages(
+  { backupStore, key }: RepositoryPlace,
+  repository: Repository,
+  last: BackupLabel | undefined,
+  work: Work,
+): Promise<readonly BackupItem[]> {
+  if (last?.imageSnapshots === undefined || last.imageSnapshots.length === 0) return [];
+  const usable = new Set(last.imageSnapshots).intersection(await repository.listSnapshots(work));
+  // Damage to the last backup must not fail the next.
+  const index = await new BackupDirectory(backupStore, last.id, key)
+    .readIndex(work.signal)
+    .catch(() => undefined);
+  return (
+    index?.items.filter(({ kind, restic }) => kind === 'Image' && usable.has(restic?.snapshot ?? '')) ?? []
+  );
+}
+
+export async function findUnchangedImage(
+  { clusterApi }: ContentDeps,
+  savedImages: readonly BackupItem[],
+  subject: Subject,
+  signal: AbortSignal,
+): Promise<SavedContent | undefined> {
+  const saved = savedImages.find(({ uid }) => uid === subject.uid);
+  if (saved?.restic === undefined) return undefined;
+  const { file, digest, sizeBytes, metadataBytes, restic } = saved;
+  if ((await clusterApi.get(images, subject, signal))?.status?.digest !== digest) return undefined;
+  return { file, digest, sizeBytes, metadataBytes, restic: { ...restic, addedBytes: 0 } };
+}

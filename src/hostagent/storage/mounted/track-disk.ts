@@ -1,0 +1,49 @@
+import { join } from 'node:path';
+
+import { sha256Hex } from '../../../base/sha256-hex.ts';
+import type { ChangeTracker } from '../block/block-devices.ts';
+import { nameSnapshot } from '../content/tree-entries.ts';
+import { readOwned } from '../content/tree-owners.ts';
+import type { SnapshotRef } from '../driver.ts';
+import { findRawDevice } from '../raw/raw-device.ts';
+import type { TrackedSnapshot } from '../tracked-snapshot.ts';
+import { findDisk, look, requireDisk, type PoolWork, type Turn } from './pool-work.ts';
+import { borrow } from './send-disk.ts';
+
+/** See `Cloning.mark`. */
+export function nameMark({ snapshot }: SnapshotRef): string {
+  return `muster-at-${sha256Hex(snapshot).slice(0, 16)}`;
+}
+
+/** See `StorageDriver.openTracked`. Of a volume with a raw disk, only that disk is tracked. */
+export async function openTrackedDisk(
+  work: PoolWork,
+  place: SnapshotRef,
+): Promise<TrackedSnapshot | undefined> {
+  const { fileSystems, pool, signal } = work;
+  const turn = await look(work);
+  const tracker = findTracker(turn, place.volume);
+  if (tracker === undefined) return undefined;
+  const disk = requireDisk(turn, nameSnapshot(place));
+  const snapshot = { ...(disk.raw ?? disk), mark: nameMark(place) };
+  await using stack = new AsyncDisposableStack();
+  const { directory } = stack.use(await borrow(work, disk.name));
+  if ((await readOwned(work, directory, signal)).storedAs !== 0) return undefined;
+  const rootfs = join(directory, 'rootfs');
+  const device = await findRawDevice(rootfs);
+  const mounted = stack.move();
+  return {
+    rootfs,
+    device,
+    tracking: device === undefined && fileSystems.capacity.kind === 'quotas' ? 'inode' : 'device',
+    lineage: `${pool.uid} ${requireDisk(turn, place.volume).id}`,
+    listChanges: (baseline) => tracker.list(snapshot, baseline),
+    keepBaseline: async (baseline) => tracker.keep?.(snapshot, baseline),
+    [Symbol.asyncDispose]: () => mounted.disposeAsync(),
+  };
+}
+
+export function findTracker(turn: Turn, volume: string): ChangeTracker | undefined {
+  const disk = findDisk(turn, volume);
+  return disk && turn.fileSystems.trackChanges?.(turn.pool, disk.raw ?? disk, turn.signal);
+}

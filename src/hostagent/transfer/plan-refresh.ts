@@ -1,0 +1,46 @@
+/** A file of the target that may differ from the source's. */
+export interface SuspectFile {
+  /** Percent-encoded. */
+  readonly path: string;
+  /** The ranges that are known to be equal, in ascending order. */
+  readonly equal: readonly (readonly [start: number, end: number])[];
+}
+
+/**
+ * Reads the target's lines of `muster-pieces list`, sorted. A line begins with a tab if neither side has changed since they were
+ * made equal. Those that `isSampled` picks are compared all the same, so that a change that a pool has missed does not last.
+ */
+export async function* listSuspectFiles(
+  lines: AsyncIterable<string>,
+  isSampled: () => boolean,
+): AsyncGenerator<SuspectFile> {
+  for await (const { path, parts } of groupByPath(lines)) {
+    const ranges = parts.filter(({ start, end }) => end > start);
+    const equal = ranges.filter(({ isEqual }) => isEqual && !isSampled());
+    const isSpared = ranges.length === 0 ? !isSampled() : equal.length === ranges.length;
+    if (isSpared && parts.every(({ isEqual }) => isEqual)) continue;
+    yield { path, equal: equal.toSorted((a, b) => a.start - b.start).map(({ start, end }) => [start, end]) };
+  }
+}
+
+interface File {
+  readonly path: string;
+  readonly parts: { readonly start: number; readonly end: number; readonly isEqual: boolean }[];
+}
+
+async function* groupByPath(lines: AsyncIterable<string>): AsyncGenerator<File> {
+  let file: File | undefined;
+  for await (const line of lines) {
+    const [path = '', offset, length] = line.trimStart().split(/[ :]/, 3);
+    if (file?.path !== path) {
+      if (file !== undefined) yield file;
+      file = { path, parts: [] };
+    }
+    file.parts.push({
+      start: Number(offset),
+      end: Number(offset) + Number(length),
+      isEqual: line.startsWith('\t'),
+    });
+  }
+  if (file !== undefined) yield file;
+}

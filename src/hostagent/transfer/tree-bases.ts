@@ -1,0 +1,83 @@
+// The local copies from which the transfer of a tree starts: see `Reception.bases`.
+import { join } from 'node:path';
+
+import type { IdMap } from '../id-map.ts';
+import { lookInto, nameSnapshot } from '../storage/content/tree-entries.ts';
+import type { TreeDriverDeps } from '../storage/content/trees.ts';
+import type { PoolRef, StorageStep } from '../storage/driver.ts';
+import { volumesOf } from '../storage/pool-files.ts';
+import {
+  findNewestTag,
+  isSent,
+  listBaseEntries,
+  listSentTags,
+  nameArriving,
+  planKeepingBase,
+} from './transfer-entries.ts';
+import type { TreeStreams } from './tree-streams.ts';
+import type { Reception } from './volume-transfer.ts';
+
+interface Search extends Pick<Reception, 'bases' | 'volume'> {
+  readonly pool: PoolRef;
+  readonly entries: readonly string[];
+}
+
+/** The inbox for streams is named like a snapshot. It cannot collide with one, because no snapshot name begins with a dot. */
+export function nameInbox(volume: string): string {
+  return nameArriving(nameSnapshot({ volume, snapshot: '.streams' }));
+}
+
+/** Returns the tag of the newest stream that this pool has of the volume, under any of its names. */
+export async function findParentStream(
+  streams: TreeStreams,
+  { pool, entries, volume, bases = [] }: Search,
+  signal: AbortSignal,
+): Promise<string | undefined> {
+  const tags = bases.flatMap((name) => listSentTags(entries, name));
+  for (const name of new Set([volume, ...bases])) {
+    if (!entries.includes(nameInbox(name))) continue;
+    const inbox = join(volumesOf(pool), nameInbox(name));
+    const tag = await (name === volume
+      ? streams.findParent(inbox, signal)
+      : streams.readParent(inbox, signal));
+    if (tag !== undefined) tags.push(tag);
+  }
+  return findNewestTag(tags);
+}
+
+/** Copies the nearest base to the directory. Returns false, and leaves no directory, if there is none or that fails. */
+export async function copyBase(
+  { trees }: TreeDriverDeps,
+  { pool, entries, bases, own }: Search & { readonly own: IdMap },
+  directory: string,
+  signal: AbortSignal,
+): Promise<boolean> {
+  const base = listBaseEntries(bases).find((name) => entries.includes(name));
+  if (base === undefined) return false;
+  try {
+    await trees.copy(join(volumesOf(pool), base), directory, own, signal);
+    return true;
+  } catch {
+    // The base may be incomplete, or have been removed meanwhile. The source has everything.
+    await trees.remove(directory, signal);
+    return false;
+  }
+}
+
+export async function keepTreeAsBase(
+  { files, ids }: TreeDriverDeps,
+  pool: PoolRef,
+  step: Extract<StorageStep, { action: 'keepBase' }>,
+  signal: AbortSignal,
+): Promise<void> {
+  const { entries } = await lookInto(files, pool, signal);
+  const kept = planKeepingBase(entries, step);
+  // The files of an existing volume of that name have other IDs.
+  if (kept === undefined || (entries.includes(step.to) && !isSent(kept.name))) return;
+  if (!isSent(kept.name)) await ids.share(step.volume, step.to);
+  await files.run(
+    'mv',
+    ['-T', '--', join(volumesOf(pool), kept.from), join(volumesOf(pool), kept.name)],
+    signal,
+  );
+}
