@@ -8,7 +8,7 @@ export async function* batchChunks(chunks: AsyncIterable<Uint8Array>): AsyncGene
   const held: Uint8Array[] = [];
   let heldBytes = 0;
   for await (const chunk of chunks) {
-    collectChunks(chunk);
+    collectChunks(chunk, 3);
     held.push(chunk);
     heldBytes += chunk.length;
     if (heldBytes < batchBytes) continue;

@@ -114,7 +114,7 @@ async function hashAll(chunks: Chunks): Promise<string> {
 
 async function* collecting(chunks: Chunks): Chunks {
   for await (const chunk of chunks) {
-    collectChunks(chunk);
+    collectChunks(chunk, 2);
     yield chunk;
   }
 }

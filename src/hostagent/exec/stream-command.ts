@@ -30,7 +30,7 @@ export async function* readCommand(
   if (input === undefined) stdin.end();
   else input.pipe(stdin);
   for await (const chunk of stdout as AsyncIterable<Buffer>) {
-    collectChunks(chunk);
+    collectChunks(chunk, 2);
     yield chunk;
   }
   const failure = await running.ended;

@@ -71,7 +71,7 @@ export function openRemoteSource(
       if (response.statusCode !== 200)
         throw refusalFrom(response.statusCode ?? 0, await readText(response, maxRefusalBytes), doing);
       for await (const chunk of response as AsyncIterable<Buffer>) {
-        collectChunks(chunk);
+        collectChunks(chunk, 3);
         yield chunk;
         // Lets more data accumulate for the next chunk. Passing on each 16 KiB TLS record separately costs twice
         // the CPU time.
