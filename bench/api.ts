@@ -1,5 +1,5 @@
 // `npm run bench:api`: the Kubernetes API of a cluster of three members, as clients see it, and beside kube-apiserver.
-// --peer-only prints the comparison, and writes no page.
+// --peer-only prints the comparison, and writes no page. --sustained-only measures just a minute of creates.
 import { setTimeout as delay } from 'node:timers/promises';
 import { stalledAfterMs } from '../src/api/report-condition.ts';
 import { createNamespaces, fillInstances, type InstanceCall, removeCreated } from './api/instance-load.ts';
@@ -7,6 +7,7 @@ import { type CallFigures, leaderTarget, measureCalls } from './api/measure-call
 import { measureFanOut } from './api/measure-fan-out.ts';
 import { type KubectlFigures, measureKubectl } from './api/measure-kubectl.ts';
 import { measurePeer } from './api/measure-peer.ts';
+import { measureSustained } from './api/measure-sustained.ts';
 import { type MemoryFigures, writeApiReport } from './api/write-report.ts';
 import { startBenchCluster } from './kit/bench-cluster.ts';
 import { readFlags } from '../scripts/read-flags.ts';
@@ -15,6 +16,7 @@ import { waitUntilSettled } from './kit/wait-until-settled.ts';
 
 const flags = readFlags({
   quick: { type: 'boolean', default: false },
+  'sustained-only': { type: 'boolean', default: false },
   'peer-only': { type: 'boolean', default: false },
 });
 const full = { objects: 10_000, clients: [1, 64], times: { durationMs: 3_000, warmUpMs: 500 } };
@@ -40,6 +42,8 @@ const reads = new Set<InstanceCall>(['get', 'list', 'table']);
 const changes: readonly InstanceCall[] = ['get', 'create', 'create-plain', 'update', 'patch', 'apply'];
 
 if (process.getuid?.() !== 0) throw new Error('network namespaces need root: sudo npm run bench:api');
+if (!flags['peer-only'] && !flags.quick) await measureSustained(report);
+if (flags['sustained-only']) process.exit();
 const peer = await measurePeer({ rounds: flags.quick ? 1 : 5, durationMs: times.durationMs }, report);
 if (flags['peer-only']) process.exit();
 await using muster = await startBenchCluster({ name: 'bapi', subnet: 93, members: 3, report });

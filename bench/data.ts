@@ -1,14 +1,16 @@
 // `npm run bench:data`: backups, standby copies, moves and replication of a real database, beside restic, LXD and Incus.
-// --only db,vm,dir,lxd,incus,growth and --steps backup,standby,move,replication choose parts. --size scales the data.
+// --only db,vm,dir,lxd,incus,growth and --steps backup,standby,move,replication choose parts. --size scales the data, and writes no page.
 // Results are kept in build/, so that a run of some parts updates only their rows of the page.
 import { importDatabaseImage } from '../test/support/workloads/database.ts';
 import { readFlags } from '../scripts/read-flags.ts';
 import { measureBackups } from './data/measure-backups.ts';
 import { measureMoves, measureReplication, measureStandby } from './data/measure-copies.ts';
 import { measureFreeze } from './data/measure-freeze.ts';
+import { measureGrowth } from './data/measure-growth.ts';
 import { measurePeer } from './data/measure-peer.ts';
 import { results, startSite, type Site } from './data/site.ts';
 import { createContainer, createMachine, type Subject } from './data/subjects.ts';
+import { writePage } from './data/write-page.ts';
 
 const flags = readFlags({
   only: { type: 'string', default: 'db,lxd,incus,vm,dir,growth' },
@@ -47,6 +49,10 @@ const parts: Readonly<Record<string, () => Promise<void>>> = {
       await createContainer(site, 'dir', size, 'local');
       await measureFreeze(site, 'dir');
     }),
+  async growth() {
+    await withSite((site) => measureGrowth(site, 'small', 0.1 * size));
+    await withSite((site) => measureGrowth(site, 'large', size));
+  },
   lxd: () => measurePeer('lxd', size),
   incus: () => measurePeer('incus', size),
 };
@@ -55,5 +61,5 @@ for (const name of flags.only.split(',')) {
   const measure = parts[name];
   if (measure === undefined) throw new Error(`--only has the unknown part ${name}`);
   await measure();
+  if (size === 1) await writePage(results);
 }
-console.log(results.figures);

@@ -155,7 +155,7 @@ function describePeer({ peer, rows }: PeerFigures): string {
 It has Muster's Instance CRD, without two CEL rules that exceed its cost budget. It runs no controllers. Muster's write a status
 for a changed Instance, and for each new one also an Event after 2 s and the \`Stalled\` condition after 10 s. No controller of either system watches ConfigMaps.
 The systems take turns of 3 s; each figure is the median of five, with the range. **A turn is a burst, and Muster's controllers [wait for its end](../adr/0256-let-a-burst-of-writes-go-before-its-reconciles.md).**
-The rates therefore show how fast writes are accepted, not how fast they are reconciled. CPU is per call, for all processes of a system, and includes the work that follows the turn.
+The rates therefore show how fast writes are accepted, not [how fast they are reconciled](api-sustained.md). CPU is per call, for all processes of a system, and includes the work that follows the turn.
 
 ${table}
 

@@ -2,10 +2,15 @@ import { mkdir, rm } from 'node:fs/promises';
 import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 
+import { backupSchedules } from '../../src/api/generated/resources.ts';
 import { measureCost } from './measure-cost.ts';
-import { findRootfs, record, recordCold, remove, run, type Site } from './site.ts';
+import { findRootfs, record, recordCold, remove, run, type Site, results } from './site.ts';
 import type { Subject } from './subjects.ts';
 import { setLoad, withPause } from './workload.ts';
+
+const dumpScript = `
+export RESTIC_REPOSITORY="$(echo "$0"/*.restic)" RESTIC_PASSWORD="$(grep ^AGE-SECRET-KEY "$0.key")"
+exec restic --no-cache --no-lock dump --path /instance.default.vm.pieces latest / >/dev/null`;
 
 /** Creates a schedule for this instance alone. */
 export async function createSchedule({ cluster, muster }: Site, name: string): Promise<AsyncDisposable> {
@@ -51,6 +56,10 @@ export async function measureBackups(site: Site, { name, change }: Subject): Pro
     await run('sync', '--file-system', target);
   });
   await measureRestore(site, name);
+  if (name === 'vm')
+    await recordCold(`${name}: restic dump alone`, alone, () =>
+      run('sh', '-c', dumpScript, `${cluster.directory}/${name}`),
+    );
   await run('btrfs', 'subvolume', 'delete', target);
   // Freeing the deleted subvolumes reads from the pool.
   await run('btrfs', 'filesystem', 'sync', rootfs);
@@ -59,6 +68,8 @@ export async function measureBackups(site: Site, { name, change }: Subject): Pro
   await change();
   await recordCold(`${name}: backup after 1%, restic`, alone, () => restic('backup', rootfs));
   await recordCold(`${name}: backup after 1%`, hosts, backUp);
+  results.figures[`${name}: added`] =
+    (await cluster.get(backupSchedules, name)).status?.lastComplete?.addedBytes ?? 0;
   await rm(plain, { recursive: true });
   if (name === 'vm') return;
 

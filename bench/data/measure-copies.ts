@@ -6,7 +6,7 @@ import { linkClusters, wireClusters } from '../../test/support/clusters/linked-c
 import { eventually } from '../../test/support/eventually.ts';
 import { letIn } from '../../test/support/workloads/replication.ts';
 import { measureCost } from './measure-cost.ts';
-import { record, recordCold, results, startSite, timeoutMs, type Site } from './site.ts';
+import { record, recordCold, results, startSite, timeoutMs, type Site, findRootfs, run } from './site.ts';
 import type { Subject } from './subjects.ts';
 import { setLoad, withPause } from './workload.ts';
 
@@ -74,20 +74,49 @@ async function measureFrequentCopies(site: Site, name: string): Promise<void> {
   await setLoad(muster, name, false);
 }
 
-export async function measureMoves({ hosts, muster }: Site, name: string): Promise<void> {
+export async function measureMoves(site: Site, name: string): Promise<void> {
+  const { hosts, muster } = site;
   await muster(`stop ${name}`);
+  await measurePipe(site, name);
   await recordCold(`${name}: first transfer`, hosts, () => muster(`move ${name} --target n2`));
   await muster(`start ${name}`);
   await setLoad(muster, name, true);
   await sleep(10_000);
   const underLoad = (line: string) => withPause(muster, name, () => measureCost(hosts, () => muster(line)));
   record(`${name}: restart under load`, await underLoad(`restart ${name}`));
-  record(`${name}: move under load`, await underLoad(`move ${name} --target n1`));
+  const [cost] = await Promise.all([underLoad(`move ${name} --target n1`), timePhases(site, name)]);
+  record(`${name}: move under load`, cost);
   await setLoad(muster, name, false);
 }
 
+/** The least that a first transfer can take: the same programs, joined by a pipe. */
+async function measurePipe(site: Site, name: string): Promise<void> {
+  const [from = '', to = ''] = site.hosts.map(({ member }) => `${member.dataDirectory}/pools/cow`);
+  await run('btrfs', 'subvolume', 'snapshot', '-r', `${await findRootfs(site, name)}/..`, `${from}/piped`);
+  await recordCold(`${name}: btrfs send and receive alone`, site.hosts, () =>
+    run('sh', '-ec', 'btrfs -q send "$0/piped" | btrfs -q receive "$1"; sync -f "$1"', from, to),
+  );
+  await run('btrfs', 'subvolume', 'delete', `${from}/piped`);
+}
+
+async function timePhases({ cluster }: Site, name: string): Promise<void> {
+  await using api = cluster.openApi(1);
+  const { resourceVersion = '' } = (await cluster.get(instances, name)).metadata;
+  let last = { phase: '', sinceMs: 0 };
+  for await (const event of api.watch(instances, { resourceVersion }, AbortSignal.timeout(timeoutMs))) {
+    const phase = event.type === 'MODIFIED' ? (event.object.status?.move?.phase ?? '') : last.phase;
+    if (phase === last.phase) continue;
+    results.figures[`${name}: phase ${last.phase}`] = (performance.now() - last.sinceMs) / 1_000;
+    if (phase === '') return;
+    last = { phase, sinceMs: performance.now() };
+  }
+}
+
 /** Replicates the namespace, which has only this instance, to a second cluster. */
-export async function measureReplication(site: Site, { name, change }: Subject): Promise<void> {
+export async function measureReplication(
+  site: Site,
+  { name, change }: Partial<Subject> & Pick<Subject, 'name'>,
+): Promise<void> {
   await using stack = new AsyncDisposableStack();
   const other = await startSite(stack, { name: 'bdatab', subnet: 97, members: 1 });
   await wireClusters(site.cluster, other.cluster);
@@ -102,6 +131,7 @@ export async function measureReplication(site: Site, { name, change }: Subject):
   const hosts = [...site.hosts.slice(0, 1), ...other.hosts];
   const replicate = () => site.muster('replicator run safe');
   await recordCold(`${name}: first replication`, hosts, replicate);
+  if (change === undefined) return;
   await change();
   await recordCold(`${name}: replication after 1%`, hosts, replicate);
 }
