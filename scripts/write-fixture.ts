@@ -1,4 +1,4 @@
-// write-fixture.ts CHECKOUT [backup] [export] [cluster-backup] [nfs] [trash] [settings] [volumes]: see test/fixtures/releases/README.md.
+// write-fixture.ts CHECKOUT [backup] [export] [cluster-backup] [pieces] [nfs] [trash] [settings] [volumes]: see test/fixtures/releases/README.md.
 import { existsSync } from 'node:fs';
 import { cp, mkdir, rm, symlink } from 'node:fs/promises';
 import path from 'node:path';
@@ -16,6 +16,21 @@ const formats: Readonly<Record<string, string>> = {
     muster backup create nightly "$PWD/backups" --member n1 --key-file out/backup.key
     muster backup run nightly
     tar -cJf out/cluster-backup.tar.xz backups`,
+  // The second backup takes pieces and the image from the first, which has expired. The pool is too large to keep.
+  pieces: `
+    muster storage create cow btrfs size=256MiB
+    muster volume create cow pieces --target n1
+    files=$(kubectl get storagevolume pieces -o jsonpath={.status.path})
+    head -c 9M /dev/zero >"\${files:?}/large"; printf end >>"$files/large"
+    mkdir backups
+    muster backup create nightly "$PWD/backups" --member n1 --keep 1 --key-file out/backup.key
+    muster backup run nightly
+    printf start 1<>"$files/large"
+    muster backup run nightly
+    tar -cJf out/cluster-backup.tar.xz backups
+    kubectl delete storagevolume pieces
+    muster trash purge --all --yes
+    kubectl delete storagepool cow`,
   // A block volume on NFS is a raw disk beside a small file system.
   nfs: `
     muster storage create nas nfs source=127.0.0.1:/export volume.size=16MiB

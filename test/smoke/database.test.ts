@@ -1,3 +1,4 @@
+import assert from 'node:assert/strict';
 import { runMuster } from '../support/clients/run-muster.ts';
 import { useTestCluster } from '../support/cluster.ts';
 import { useDatabase } from '../support/workloads/use-database.ts';
@@ -22,6 +23,11 @@ describe('smoke: PostgreSQL under load, with its log on btrfs and its data in a 
   });
 
   it('has its commits after a restore from a backup', checkBackup);
+  it('reads only what has changed for the next backup, and shares the image with the first', async () => {
+    await muster('backup set nightly --keep 1');
+    assert.match(await muster('backup run nightly'), /\d{3}\.\dMiB of the disks were unchanged and not read/);
+    await muster('backup verify ~/backups');
+  });
   it('has its commits after a healing from its standby copy', checkHealing);
   it('loses no commit in a move', checkMove);
 });
