@@ -283,9 +283,11 @@ static void receive_blocks(int file, struct disk disk, bool is_blank)
 	struct timespec times[] = { { .tv_nsec = UTIME_OMIT }, { record.seconds, record.nanoseconds } };
 	if (file >= 0 && record.kind == END)
 		require(ftruncate(file, record.offset) == 0 && futimens(file, times) == 0, "sizing the disk");
+	errno = ENOENT;
+	/* After an update of ranges, rsync trusts the file's size and mtime. */
+	require(skip_count == 0 || record.kind == END, "looking for the source's file");
 	if (!disk.is_device)
 		return;
-	errno = ENOENT;
 	require(file >= 0 && record.kind == END, "looking for the disk");
 	require(fsync(disk.file) == 0, "writing the disk");
 	errno = EFBIG;

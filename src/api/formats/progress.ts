@@ -28,7 +28,9 @@ export function createProgressMeter(
       ? `${done} of at most ${humanizeBytes(totalBytes)} ${verb}`
       : `${done} of ${humanizeBytes(totalBytes)} ${verb} (${Math.floor((100 * doneBytes) / totalBytes)} %)`;
     const elapsedMs = nowMs - first.atMs;
-    if (elapsedMs < shortestMs) return share;
+    // While only differences are sent, the rate says nothing about the rest.
+    const isSparse = isUpperBound && doneBytes < Math.min(totalBytes / 10, 64 * 1024 ** 2);
+    if (elapsedMs < shortestMs || isSparse) return share;
     const seconds = Math.ceil((elapsedMs * (totalBytes - doneBytes)) / (doneBytes - first.bytes) / 1_000);
     return `${share}, ${isUpperBound ? 'up to' : 'about'} ${formatAge(seconds)} left`;
   };

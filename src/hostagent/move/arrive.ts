@@ -25,10 +25,11 @@ import { listInstanceIds } from '../instance/strays/list-instance-ids.ts';
 import type { StrayList } from '../instance/strays/stray-list.ts';
 import type { ReportProgress } from '../jobs.ts';
 import type { OpenRemoteSource } from '../transfer/remote-source.ts';
-import { endTransfer, readOffer, tagReceiver } from '../transfer/volume-transfer.ts';
+import { endTransfer, tagReceiver } from '../transfer/volume-transfer.ts';
 import type { VolumeCopies } from '../volume/volume-copies.ts';
 import type { CopyPass, Arrivals } from './arrivals.ts';
 import { withJoinedVolumes } from './joined-disks.ts';
+import { readMoveOffer } from './read-move-offer.ts';
 import { dropEarlierMachine, receiveLive, requireInputs, type ReceiveLiveDeps } from './receive-live.ts';
 import { repeatWhileShrinking } from './repeat-passes.ts';
 import { claimSpare, removeCopy, type RemoveCopyDeps } from './spare-disk.ts';
@@ -175,7 +176,7 @@ async function copy(
   const { source } = remote;
   // Ask the source first, so that a copy from an earlier move is discarded only once the source has shown that it has the
   // disk.
-  const offer = await readOffer(source, signal);
+  const offer = await readMoveOffer(deps, stored, source, signal);
   if (!isBegunIn(pool, await records.get(volume))) await ensureSpace(deps, arriving, signal);
   await remember(deps, arriving, { pool, isMade: false });
   if (isShared) await claimSpare(deps, stored, pool, signal);

@@ -1,4 +1,5 @@
 import { join } from 'node:path';
+import { isHostError } from '../exec/host-error.ts';
 import type { SessionRunner } from '../exec/session.ts';
 import { flushFiles } from '../storage/content/copy-files.ts';
 import type { PoolFiles } from '../storage/pool-files.ts';
@@ -41,8 +42,15 @@ export async function receiveForeign(
     isUnrelated: true,
     hasPairs: hasFingerprints && (await hasUsablePairs(tools, draft, signal)),
   };
-  await receiveFiles(tools, pass, signal);
-  if (hasFingerprints) await recordPairs(tools, draft, true, signal);
+  try {
+    await receiveFiles(tools, pass, signal);
+    if (hasFingerprints) await recordPairs(tools, draft, true, signal);
+  } catch (error) {
+    if (!hasFingerprints || !isHostError(error, 'NoSpace')) throw error;
+    // The lists count towards the copy's size, so the data may fit without them.
+    await recordPairs(tools, draft, false, signal);
+    await receiveFiles(tools, { ...pass, hasPairs: false }, signal);
+  }
   await receiveState(sessions, pass, signal);
   const isRaw = (await findRawDevice(join(draft.directory, 'rootfs'))) !== undefined;
   await files.run('sh', ['-c', sealScript, 'seal', draft.directory, `${isRaw}`], signal);

@@ -26,8 +26,6 @@ interface Refresh {
 
 /** Beside `rootfs/`. */
 export const pairsFile = 'equal-files';
-/** No real file has this mtime, so rsync does not skip one that has it. */
-export const changedMark = '@271828.182845904';
 /** Each refresh compares one in so many of the unchanged files and ranges. */
 const sampleOneIn = 50;
 
@@ -53,7 +51,9 @@ cd -- "$1" || exit
 rm -f ${pairsFile}.*
 `;
 
-const markScript = `cd -- "$1/rootfs" && exec xargs -0 -r touch -c -h -d ${changedMark} -- >&2`;
+// rsync does not skip a file with a random mtime.
+const markScript = `#!/bin/bash
+cd -- "$1/rootfs" && exec xargs -0 -r touch -c -h -d "@$RANDOM.$SRANDOM" -- >&2`;
 
 export function describeFingerprinting(directory: string): StreamedCommand {
   return { program: piecesProgram, args: ['list', join(directory, 'rootfs')], doing: `listing ${directory}` };
@@ -130,9 +130,10 @@ function updateFile(
   { path, equal }: SuspectFile,
   signal: AbortSignal,
 ): Promise<void> {
+  const { program, args, doing } = describeSyncingFile('update', draft.directory, path);
   return feedCommand(
     sessions,
-    describeSyncingFile('update', draft.directory, path),
+    { ...sealedIn(draft.directory, [program, ...args]), doing },
     async function* (output, until) {
       yield Buffer.from(`${equal.map(([start, end]) => `${start} ${end}\n`).join('')}\n`);
       yield* source({ kind: 'blocks', snapshot: undefined, path }, until, output);

@@ -14,7 +14,7 @@ import { machineDiskFile } from '../storage/content/unpack-disk.ts';
 import { diskProgram } from '../storage/disk-program.ts';
 import type { PoolFiles } from '../storage/pool-files.ts';
 import { findRawDevice, rawMarker } from '../storage/raw/raw-device.ts';
-import { changedMark, pairsFile, prepareChanged } from './refresh-files.ts';
+import { pairsFile, prepareChanged } from './refresh-files.ts';
 import { describeReceivingBlocks } from './sync-blocks.ts';
 import { readSurvey, type TransferCall, type VolumeOffer, type VolumeSource } from './volume-transfer.ts';
 
@@ -50,7 +50,7 @@ long=$(cut -z -d ' ' -f 3- ${indexFile}.new | grep -z -a -P -m 1 '^.{4098}' | cu
 if [ -d rootfs ]; then
   touch ${indexFile}
   comm -z -13 ${indexFile} ${indexFile}.new | cut -z -d ' ' -f 3- |
-    { cd rootfs; xargs -0 -r touch -c -h -d ${changedMark} -- 2>&1 || [ $? = 123 ]; } |
+    { cd rootfs; xargs -0 -r touch -c -h -d @271828.182845904 -- 2>&1 || [ $? = 123 ]; } |
     { ! grep -v -e ': Not a directory$' -e ': Too many levels of symbolic links$' -e ': Operation not permitted$' -e ': Permission denied$' >&2; }
 fi
 sed -z -i '/^just now /d' ${indexFile}.new
@@ -112,6 +112,7 @@ export async function receiveState(
     '--extract',
     '--file=-',
     '--no-same-owner',
+    `--exclude=${pairsFile}*`,
     `--directory=${draft.directory}`,
   ]);
   const replace = {

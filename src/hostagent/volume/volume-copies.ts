@@ -9,9 +9,10 @@ import type { AgentTools } from '../agent-tools.ts';
 import { HostError } from '../exec/host-error.ts';
 import type { InstanceDisks } from '../instance/disk/instance-disks.ts';
 import type { ReportProgress } from '../jobs.ts';
+import { readMoveOffer } from '../move/read-move-offer.ts';
 import type { RecordStore } from '../record-store.ts';
 import type { OpenRemoteSource } from '../transfer/remote-source.ts';
-import { endTransfer, readOffer, tagReceiver } from '../transfer/volume-transfer.ts';
+import { endTransfer, tagReceiver } from '../transfer/volume-transfer.ts';
 import { describeJoined } from '../move/joined-disks.ts';
 import { evaluateVolumeCopy } from './evaluate-volume-copy.ts';
 import { settleOrphan, type Orphan, type OrphanDeps } from './settle-orphan.ts';
@@ -149,7 +150,7 @@ export class VolumeCopies {
     const { source } = remote;
     // Ask the source first, so that a copy from an earlier move is discarded only once the source has shown that it has the
     // volume.
-    const offer = await readOffer(source, signal);
+    const offer = await readMoveOffer(this.#deps, carrier, source, signal);
     await this.#ensureSpace(volume, signal);
     const record = { pool, epoch: epoch + 1, arrivesWith: carrier?.metadata.name ?? '', restored };
     await records.put(id, { ...record, isMade: false });

@@ -3,7 +3,7 @@ import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { silentLogger } from '../../../src/base/logger.ts';
 import { createCommandBroker } from '../../../src/hostagent/exec/command-broker.ts';
-import { copyFiles } from '../../../src/hostagent/storage/content/copy-files.ts';
+import { copyChanges, copyFiles, precopyFiles } from '../../../src/hostagent/storage/content/copy-files.ts';
 import { neverAborted } from '../../support/build-objects.ts';
 import { createTestHost, eventually } from '../../support/host/test-host.ts';
 
@@ -53,4 +53,26 @@ describe('host: hostagent/storage/copy-files', function () {
 
   it('takes no part for the whole when cp is killed after a file went', () =>
     assert.rejects(copyWhile('rm tree/small; prlimit --pid "$1" --fsize=4096 --core=0'), /cp ended with/));
+
+  it('corrects a first pass that saw another directory under the same name', async () => {
+    using stack = new DisposableStack();
+    const test = stack.adopt(await createTestHost('copy'), (one) => one.dispose());
+    const commands = stack.adopt(createCommandBroker(silentLogger), (one) => one.close());
+    const run = (script: string) => test.run('sh', '-ec', `cd "$0"; ${script}`, test.dataDir);
+    const treeAt = (name: string) => ({
+      directory: join(test.dataDir, name),
+      owner: ids.base,
+      storedAs: ids.base,
+      ids,
+    });
+    const [from, other, to] = [treeAt('from'), treeAt('other'), treeAt('to')];
+    run(`mkdir -p from/rootfs/app/lib other/rootfs/app/lib to scratch
+      echo old >from/rootfs/app/lib/file; echo longer | tee other/rootfs/app/lib/file >other/rootfs/app/lib/extra
+      chown -R ${ids.base}:${ids.base} from other to scratch; find from other -exec touch -d @1 {} +; sleep 6`);
+    await precopyFiles(commands, { from, to: treeAt('scratch') }, neverAborted);
+    await precopyFiles(commands, { from: other, to }, neverAborted);
+    run('mv scratch/index to/index');
+    await copyChanges(commands, { from, to }, neverAborted);
+    assert.equal(run('cat to/rootfs/app/lib/*').trim(), 'old');
+  });
 });

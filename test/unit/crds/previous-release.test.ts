@@ -59,6 +59,8 @@ const harmless: Readonly<Record<string, string>> = {
   'Operation.spec.trashItem.withVolumes': 'the previous release says which volumes it has left as they are',
   'BackupRestore.spec.trashItem.withVolumes':
     'the previous release says which volumes it has left as they are',
+  'BackupRestore.status.reading': 'it only shows progress',
+  'Instance.status.standby.progress': 'it only shows progress',
   'Member.status.shutdown.armedLinks': 'it only adds a warning',
   'Instance.status.standby.copy.shutdown': 'the previous release treats the copy like any other',
   'Instance.status.standby.next.shutdown': 'the previous release treats the copy like any other',

@@ -37,8 +37,11 @@ export function trackImage(tools: CephTools, sessions: SessionRunner, volume: Di
       await rbd(['snap', 'rename', pathOf(mark), pathOf(baseline)]);
       for (const name of listOthersInSeries(await listNames(), baseline)) await remove(name);
     },
-    async drop(name) {
-      if ((await listNames()).includes(name)) await remove(name);
+    async drop(baseline) {
+      const names = await listNames();
+      // A run that was killed may have left the one before.
+      for (const name of listOthersInSeries(names, baseline)) await remove(name);
+      if (names.includes(baseline)) await remove(baseline);
     },
   };
 }

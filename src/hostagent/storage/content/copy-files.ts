@@ -40,7 +40,7 @@ touch -- "$2/index" "$2/index.copied" && sync -f . || exit
 problems=$(LD_PRELOAD=$3 cp -a --reflink=auto -T -- "$1" "$2" 2>&1) || [ $? = 1 ] || exit
 cd -- "$2" || exit
 printf %s "$problems" | grep -q -v -e ': No such file or directory$' -e '^ERROR: ld.so: ' ||
-  find ./rootfs -printf '%T@ %y,%n %p\\0' | sort -z -T . -S 64M >index.copied
+  find ./rootfs -type d -printf '%T@ d,%n %p\\0' -o -printf '%T@,%s %y,%n %p\\0' | sort -z -T . -S 64M >index.copied
 `;
 
 // Patches the large changed files, and removes the copies of the others, because rsync would trust their size and mtime. cp
@@ -50,12 +50,14 @@ printf %s "$problems" | grep -q -v -e ': No such file or directory$' -e '^ERROR:
 const changesScript = `#!/bin/bash
 set -e -o pipefail
 cd -- "$1"
-find . -ignore_readdir_race -printf '%i,%C@ %y,%n %p\\0' -fprintf "$2/index.now" '%T@ %y,%n %p\\0' | sort -z -T "$2" -S 64M |
-  comm -z -13 "$2/index" - >"$2/index.changed"
+find . -ignore_readdir_race -printf '%i,%C@ %y,%n %p\\0' \\
+  \\( -type d -fprintf "$2/index.now" '%T@ d,%n %p\\0' -o -fprintf "$2/index.now" '%T@,%s %y,%n %p\\0' \\) |
+  sort -z -T "$2" -S 64M | comm -z -13 "$2/index" - >"$2/index.changed"
 sed -z -n 's/^[^ ]* f[^ ]* //p' "$2/index.changed" |
   if [ -x "$4" ]; then "$4" patch "$1" "$2"; else cat; fi >"$2/changed"
 cd -- "$2"
-sort -z -T . -S 64M index.now | comm -z -13 index.copied - >>index.changed
+# An entry that only the copy has is removed through its directory.
+sort -z -T . -S 64M index.now | comm -z -3 - index.copied | sed -z -E 's,^\\t[^ ]* [^ ]* (.*)/[^/]*$,0 d \\1,' >>index.changed
 { xargs -0 -r -a changed rm -rf -- 2>&1 || [ $? = 123 ]; } | { ! grep -Ev ': (Too many levels of symbolic links|Not a directory)$' >&2; }
 cd -- "$1"
 find -files0-from "$2/changed" -size +4M -links 1 -exec cp -a --reflink=auto --parents -t "$2" -- {} + 2>/dev/null || :

@@ -13,7 +13,10 @@ set -e
 exec 9>"$3.lock"
 flock 9
 if [ -e "$3" ] || [ "$4" = true ]; then dmsetup message "$1-tpool" 0 release_metadata_snap 2>/dev/null || :; fi
-dmsetup message "$1-tpool" 0 reserve_metadata_snap
+dmsetup message "$1-tpool" 0 reserve_metadata_snap || {
+  echo "if no other program uses the metadata snapshot, run: dmsetup message $1-tpool 0 release_metadata_snap" >&2
+  exit 1
+}
 touch "$3"
 trap 'dmsetup message "$1-tpool" 0 release_metadata_snap && rm "$3"' EXIT
 thin_dump --metadata-snap --dev-id "$2" "/dev/mapper/$1_tmeta"

@@ -29,6 +29,12 @@ describe('reconcilers/placement/place: strays', () => {
     assert.equal(decide({ reason: 'evacuation' }, {}, 'db'), 'b');
   });
 
+  it('evacuates to the member with the standby copy, although it has more instances', () => {
+    const copy = { at: '2026-01-01T00:00:00Z', serial: 1, pool: 'local' };
+    assert.equal(decide({ reason: 'evacuation' }, { standby: { member: 'c', copy } }, 'db'), 'c');
+    assert.equal(decide({ reason: 'evacuation' }, { standby: { member: 'c' } }, 'db'), 'b');
+  });
+
   it('refuses a move to that member, and names the stray', () => {
     assert.match(decide(toB), /^member b has a stray instance with this name; see "muster stray list"$/);
     assert.match(decide(toB, { lastMove: { ...failed, from: 'a', to: 'b' } }), /has a stray/);
