@@ -16,7 +16,9 @@ import type { DatasetChange } from './predict-change.ts';
 export function planSweep(datasets: readonly Dataset[], nowMs: number): readonly DatasetChange[] {
   const clones = Map.groupBy(datasets, ({ origin }) => origin);
   const isReceived = ({ path }: Dataset): boolean => path.includes(snapshotKinds.received);
-  const newest = new Map(datasets.filter(isTransferred).map((one) => [fileSystemOf(one.path), one]));
+  // One of each kind, because the disk that a move keeps for the way back has the volume's origin after the received snapshot.
+  const kindOf = (one: Dataset): string => `${fileSystemOf(one.path)} ${isReceived(one)}`;
+  const newest = new Map(datasets.filter(isTransferred).map((one) => [kindOf(one), one]));
   return datasets.flatMap((dataset): readonly DatasetChange[] => {
     const { disk, path } = dataset;
     if (disk === doomedName) return isSnapshot(dataset) ? [] : planRemoval(datasets, clones, path);
@@ -24,7 +26,7 @@ export function planSweep(datasets: readonly Dataset[], nowMs: number): readonly
     if (!isSnapshot(dataset))
       return isAbandoned(disk, nowMs) ? [['set', `${nameProperty}=${doomedName}`, path]] : [];
     // Keep the newest transferred snapshot as the next stream's base, except on a volume, where it would retain deleted data.
-    const isBase = disk !== subjectOf(disk) && newest.get(fileSystemOf(path)) === dataset;
+    const isBase = disk !== subjectOf(disk) && newest.get(kindOf(dataset)) === dataset;
     const isSpent = (path.includes(snapshotKinds.origin) || isReceived(dataset)) && !isBase;
     return isSpent ? [['destroy', path]] : [];
   });
