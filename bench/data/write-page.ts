@@ -105,8 +105,10 @@ ${formatMarkdownTable(['result', 'container', 'VM', 'target', 'met'], targets)}
 
 - **A restore stages the disk.** \`restic dump\` decodes on one core, where \`restic restore\` uses all: see "restic dump alone" below.
   The member then receives the tarball over TLS, hashes it, stores it, and only then unpacks it.
-- **A first backup does more than restic.** It also saves and tests the store, saves the image, and reads back and hashes every file that it writes. On two cores, that CPU time adds to the total.
-- **A first transfer is bound by \`btrfs receive\`**, which LXD runs too: see "btrfs send and receive alone", which has no TLS and no network.
+- **A later backup reads more than the changed files.** The metadata and those files are what "backup after 1%, restic" reads. Muster adds their neighbors in each piece, and the sample of 2%.
+- **A first transfer is bound by CPU time**, as LXD's is. Half of it is btrfs: see "btrfs send and receive alone". By the CPU times in \`/proc\`, a third is TLS and HTTP in the two daemons.
+- **Writes can stall while btrfs frees deleted subvolumes.** Samples of \`/proc/PID/stack\` show PostgreSQL and \`btrfs-cleaner\` both waiting to reserve metadata.
+  The standby copies are measured soon after moves that deleted whole disks. With \`--only db --steps standby\`, their longest pause is 0.11 s.
 - **A move pauses for more than a restart.** The stop took ${figure('db: phase Stopping')} s, and the last pass ${figure('db: phase Finishing')} s: it sends what PostgreSQL writes at its shutdown, and flushes the target's pool.
   The rest is the start, with none of the container's files in the target's page cache.
 
