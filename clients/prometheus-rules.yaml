@@ -131,6 +131,12 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: The last drill of {{ $labels.schedule }} could not restore and start its instances.
+      - alert: MusterBackupUnlocked
+        expr: max by (job, schedule) (muster_backup_unlocked) == 1
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: The backups of {{ $labels.schedule }} are not locked until its next run.
       - alert: MusterBackupTooOld
         expr: max by (job, schedule) (muster_backup_overdue) == 1
         for: 1h

@@ -76,6 +76,9 @@ spec:
                 - rule: self.to.startsWith('/') != has(self.credentialsSecretName)
                   fieldPath: .credentialsSecretName
                   message: S3 needs credentials, and a directory must have none
+                - rule: "!self.to.startsWith('/') || !has(self.lockDays)"
+                  fieldPath: .lockDays
+                  message: only an S3 bucket can lock backups
               properties:
                 to:
                   description: >-
@@ -147,6 +150,14 @@ spec:
                   format: int32
                   minimum: 1
                   maximum: 10000
+                lockDays:
+                  description: >-
+                    After each run, locks all that the retained backups need for at least this many days, and up to a quarter longer,
+                    with S3 Object Lock in compliance mode. Nobody can shorten or remove a lock. Default: no locks.
+                  type: integer
+                  format: int32
+                  minimum: 1
+                  maximum: 365
                 format:
                   description: >-
                     Incremental: backups share their data in a restic repository. Full: each backup has a file for each disk.
@@ -283,6 +294,25 @@ spec:
                     schedule.
                   type: string
                   format: date-time
+                lockedUntil:
+                  description: >-
+                    When the first lock on the retained backups ends, as read back from the bucket. Absent unless the newest backup is
+                    locked.
+                  type: string
+                  format: date-time
+                versionList:
+                  description: The newest locked list of the object versions that the retained backups need.
+                  type: object
+                  required: [path, versionID]
+                  properties:
+                    path:
+                      description: Its path below spec.to.
+                      type: string
+                      x-muster-ref: none
+                    versionID:
+                      description: Its version in the bucket.
+                      type: string
+                      x-muster-ref: none
                 request:
                   description: The last spec.run that was handled.
                   type: string

@@ -72,7 +72,7 @@ spec:
                   minLength: 1
                   maxLength: 253
                 path:
-                  description: The disk or partition, preferably by its name in /dev/disk/by-id. Cannot be changed.
+                  description: The disk, partition or open LUKS device, preferably by its name in /dev/disk/by-id. Cannot be changed.
                   type: string
                   x-muster-ref: none
                   maxLength: 1024

@@ -615,6 +615,24 @@ spec:
                     SubjectPublicKeyInfo).
                   type: string
                   x-muster-ref: none
+                encryption:
+                  description: >-
+                    Whether the host encrypts its data at rest, with dm-crypt, ZFS or fscrypt. Plain means that at least one disk is not
+                    encrypted, and Unknown that the storage cannot be inspected. Each pool reports its own.
+                  type: object
+                  properties:
+                    dataDirectory:
+                      description: The directory with the store, the Secrets and the keys.
+                      type: string
+                      enum: [Encrypted, Plain, Unknown]
+                    swap:
+                      description: Absent if the host swaps to no disk.
+                      type: string
+                      enum: [Encrypted, Plain, Unknown]
+                    cephDisks:
+                      description: Absent if the member has no CephDisk.
+                      type: string
+                      enum: [Encrypted, Plain, Unknown]
                 hasWireGuard:
                   description: True if the host has wireguard-tools, and either the kernel module or wireguard-go; otherwise absent.
                   type: boolean

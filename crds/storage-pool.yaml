@@ -519,6 +519,12 @@ spec:
                       metadataPercent:
                         description: The used share of a thin pool's metadata.
                         type: integer
+                      encryption:
+                        description: >-
+                          Whether dm-crypt, ZFS or fscrypt encrypts the pool. Plain means that at least one disk is not encrypted. A pool
+                          on other hosts, such as on NFS or Ceph, is Unknown.
+                        type: string
+                        enum: [Encrypted, Plain, Unknown]
                       scrub:
                         description: The result of the last scrub, as the driver's tools report it.
                         type: string

@@ -109,7 +109,7 @@ async function packCloud({ edition, directory, stage }: Build): Promise<string> 
 /** What ties the release into the system. */
 export async function stageSystem(stage: string): Promise<void> {
   const packaging = path.join(root, 'packaging');
-  for (const unit of ['muster.service', 'muster-shutdown.service'])
+  for (const unit of ['muster.service', 'muster-shutdown.service', 'muster-unlock.service'])
     await cp(path.join(packaging, unit), path.join(stage, 'usr/lib/systemd/system', unit));
   const lxcfsDropIn = 'usr/lib/systemd/system/lxcfs.service.d/10-muster.conf';
   await cp(path.join(packaging, 'lxcfs.conf'), path.join(stage, lxcfsDropIn));

@@ -9,7 +9,7 @@ import { listNetworkProblems } from './network/network-problems.ts';
 import { cannotMoveReason, describeMove } from './placement/move.ts';
 import { isJsonObject, valueAt, asText } from '../base/json-object.ts';
 import { memoize } from '../base/memoize.ts';
-import { isOverdue } from './cluster/backup.ts';
+import { isOverdue, explainUnscheduled, findLockGap } from './cluster/backup.ts';
 import type { BackupSchedule } from './generated/backup-schedule.ts';
 
 /** The five status colours. `busy` ends by itself; `warn` and `bad` need user action. */
@@ -162,7 +162,13 @@ function evaluateSchedule(schedule: BackupSchedule, nowMs: number): Standing {
       word: 'Overdue',
       reason: 'two scheduled runs have passed without a complete backup',
     };
-  return evaluateConditions(listConditions(schedule));
+  const gap = findLockGap(schedule, nowMs);
+  if (gap !== undefined) return { tone: 'bad', word: 'Unlocked', reason: gap };
+  const standing = evaluateConditions(listConditions(schedule));
+  const reason = explainUnscheduled(schedule);
+  return standing.tone === 'good' && reason !== undefined
+    ? { tone: 'idle', word: 'Unscheduled', reason }
+    : standing;
 }
 
 function evaluateMember({ status }: Member): Standing {

@@ -21,6 +21,15 @@ export function nameDiskFile(uid: string): string {
   return `disk-${uid}`;
 }
 
+/** Checks the fields by which backups are named and ordered. The format implies the others. */
+export function isBackupLabel(value: unknown): value is BackupLabel {
+  return (
+    isJsonObject(value) &&
+    formats.includes(value['format']) &&
+    ['id', 'startedAt', 'state'].every((field) => typeof value[field] === 'string')
+  );
+}
+
 /** The files of one backup. */
 export class BackupDirectory {
   readonly #backupStore: BackupStore;
@@ -97,8 +106,7 @@ export class BackupDirectory {
   async readLabel(signal: AbortSignal): Promise<BackupLabel | undefined> {
     const chunks = await this.#backupStore.open(this.#id, labelFile, signal);
     const label = chunks && (await readJson(chunks, maxLabelBytes));
-    const isOurs = isJsonObject(label) && formats.includes(label['format']) && label['id'] === this.#id;
-    return isOurs ? (label as unknown as BackupLabel) : undefined; // the format implies the other fields
+    return isBackupLabel(label) && label.id === this.#id ? label : undefined;
   }
 
   /** Throws if this host cannot write here. */

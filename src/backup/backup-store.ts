@@ -30,6 +30,30 @@ export interface BackupStore {
   readonly hash?: (directory: string, file: string, signal: AbortSignal) => Promise<string | undefined>;
   /** Absent if the storage does not report its free space. */
   readonly measureFreeBytes?: () => Promise<number>;
+  /** Only a bucket has versions. */
+  readonly versions?: VersionedStore;
+}
+
+export interface VersionRef {
+  /** Relative to the destination. */
+  readonly path: string;
+  readonly versionId: string;
+}
+
+export interface FileVersion extends VersionRef, TreeFile {
+  /** False if the file has been deleted or overwritten since. */
+  readonly isCurrent: boolean;
+  /** By the server's clock. */
+  readonly writtenMs: number;
+}
+
+export interface VersionedStore {
+  list(directory: string, signal: AbortSignal): Promise<readonly FileVersion[]>;
+  open(version: VersionRef, signal: AbortSignal, range?: ByteRange): Promise<Chunks | undefined>;
+  /** Returns the server's time. */
+  requireObjectLock(signal: AbortSignal): Promise<number>;
+  /** Locks a version in compliance mode until a whole second. Returns the end of its lock, as read back, which may be later. */
+  lock(version: VersionRef, untilMs: number, signal: AbortSignal): Promise<number>;
 }
 
 export interface BucketAccess {

@@ -1,8 +1,10 @@
 import { readTextFile } from '../documents/read-text.ts';
 import { BackupDirectory } from './backup-directory.ts';
 import { listMissing, type BackupIndex, type BackupLabel } from './backup-index.ts';
+import type { BackupStore } from './backup-store.ts';
 import { chooseBackup, listBackups, splitBackupDirectory } from './catalog.ts';
 import { parseKeys } from './encryption.ts';
+import { findLockedBackup, listWithLocked, refuseSuspicious } from './lock/locked-backups.ts';
 import { openBackupStore, readBucketAccess } from './open-backup-store.ts';
 
 /** Flags of the commands that read a backup. */
@@ -29,15 +31,16 @@ export async function openBackup(
 ): Promise<OpenedBackup> {
   const { place, id } = splitBackupDirectory(given) ?? { place: given, id: chosen };
   if ((chosen ?? id) !== id) throw new Error(`${given} and --id name different backups; pass only one`);
-  const backupStore = await openBackupStore(place, () => readBucketAccess(environment));
-  const labels = await listBackups(backupStore, signal, report);
-  const label = chooseBackup(labels, id);
-  const newest = labels.find((one) => one.state !== 'Unfinished' && one.isSelective === label.isSelective);
-  // Do not fall back silently to the last complete backup: if one disk always fails, that one may be very old.
-  if (id === undefined && newest !== label)
-    throw new Error(
-      `the newest backup, ${newest?.id ?? ''}, is partial, and ${label.id} is the newest complete one; choose with --id`,
-    );
+  const destination = await openBackupStore(place, () => readBucketAccess(environment));
+  const newest = id === undefined ? await chooseNewest(destination, signal, report) : undefined;
+  const locked = await findLockedBackup(
+    destination,
+    id ?? newest?.id ?? '',
+    signal,
+    newest ? undefined : report,
+  );
+  const backupStore = locked?.backupStore ?? destination;
+  const label = locked?.label ?? newest ?? chooseBackup(await listBackups(destination, signal, report), id);
   if (label.isEncrypted && keyFile === undefined)
     throw new Error(`${label.id} is encrypted: pass --key-file`);
   // An attacker who can write to the destination could otherwise substitute an unencrypted backup.
@@ -49,9 +52,29 @@ export async function openBackup(
     signal,
   );
   report(`backup ${label.id} of ${label.startedAt} is ${label.state.toLowerCase()}`);
+  if (locked) report(`it is read from the versions that were locked at ${locked.label.lockedAt ?? ''}`);
   if (label.isSelective) report(`it has only the disks that schedule ${label.schedule} selects`);
   for (const line of listMissing(index)) report(`it lacks ${line}`);
   return { label, index, directory };
+}
+
+async function chooseNewest(
+  backupStore: BackupStore,
+  signal: AbortSignal,
+  report: (line: string) => void,
+): Promise<BackupLabel> {
+  const listing = await listWithLocked(backupStore, signal, report);
+  refuseSuspicious(listing);
+  const label = chooseBackup(listing.backups, undefined);
+  const newest = listing.backups.find(
+    (one) => one.state !== 'Unfinished' && one.isSelective === label.isSelective,
+  );
+  // Do not fall back silently to the last complete backup: if one disk always fails, that one may be very old.
+  if (newest !== label)
+    throw new Error(
+      `the newest backup, ${newest?.id ?? ''}, is partial, and ${label.id} is the newest complete one; choose with --id`,
+    );
+  return label;
 }
 
 /** Tries each key, because a key file may have several after a key change. */

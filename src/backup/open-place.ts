@@ -7,6 +7,7 @@ import type { ClusterReader } from '../runtime/cluster-api.ts';
 import { BackupDirectory } from './backup-directory.ts';
 import { isBucket, type BackupStore, type BucketAccess } from './backup-store.ts';
 import { parseKey, type BackupKey } from './encryption.ts';
+import { findLockedBackup } from './lock/locked-backups.ts';
 import { openBackupStore } from './open-backup-store.ts';
 import type { OpenedBackup } from './open-backup.ts';
 
@@ -51,7 +52,8 @@ export async function openPlacedBackup(
   id: string,
   signal: AbortSignal,
 ): Promise<OpenedBackup> {
-  const directory = new BackupDirectory(backupStore, id, key);
+  const locked = await findLockedBackup(backupStore, id, signal);
+  const directory = new BackupDirectory(locked?.backupStore ?? backupStore, id, key);
   const label = await directory.readLabel(signal);
   if (label === undefined || label.state === 'Unfinished') throw new Error(`backup ${id} not found`);
   if (label.isEncrypted !== (key !== undefined))

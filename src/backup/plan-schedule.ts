@@ -1,3 +1,4 @@
+import { explainUnscheduled } from '../api/cluster/backup.ts';
 import { lacksFeature } from '../api/cluster/features.ts';
 import { findCondition, type ConditionText } from '../api/conditions.ts';
 import { humanizeBytes } from '../api/formats/quantity.ts';
@@ -8,9 +9,15 @@ import { readyCondition, reportCondition } from '../api/report-condition.ts';
 import { withoutTenantText } from '../api/tenant-text.ts';
 import { mebibyte } from '../base/sizes.ts';
 import { listMissing, type BackupLabel } from './backup-index.ts';
+import type { LockStatus } from './lock/lock-backups.ts';
 import type { TakenBackup } from './take-backup.ts';
 
 type Running = NonNullable<BackupScheduleStatus['running']>;
+
+export interface FinishedRun extends TakenBackup {
+  /** Present if the schedule locks its backups. */
+  readonly lock?: Error | LockStatus;
+}
 
 const maxNamed = 20;
 
@@ -51,7 +58,7 @@ export function chooseFormat(
 export function reportRun(
   stored: BackupSchedule,
   running: Running,
-  outcome: TakenBackup | { readonly failure: string },
+  outcome: FinishedRun | { readonly failure: string },
   nowMs: number,
 ): BackupScheduleStatus {
   const { running: _ended, ...status } = structuredClone(stored.status ?? {});
@@ -62,10 +69,15 @@ export function reportRun(
   const {
     label: { sizeBytes = 0, addedBytes },
     index,
+    lock,
   } = outcome;
-  const missing = listMissing(index);
+  const missing = [...(lock instanceof Error ? [`its lock: ${lock.message}`] : []), ...listMissing(index)];
+  // The date is about the newest backup too, so it goes if that one is not locked.
+  status.lockedUntil = lock instanceof Error ? undefined : lock?.lockedUntil;
+  if (!(lock instanceof Error)) status.versionList = lock?.versionList;
+  const locked = status.lockedUntil === undefined ? '' : `; locked until ${status.lockedUntil}`;
   const added = addedBytes === undefined ? '' : `of which ${humanizeBytes(addedBytes)} were new, `;
-  const held = `the store and ${index.items.length} disks and images, ${humanizeBytes(sizeBytes)}, ${added}read back and verified${describeReading(outcome)}`;
+  const held = `the store and ${index.items.length} disks and images, ${humanizeBytes(sizeBytes)}, ${added}read back and verified${locked}${describeReading(outcome)}`;
   if (missing.length === 0) {
     status.lastRun = endRun(running, 'Complete', held, nowMs);
     status.lastComplete = {
@@ -138,12 +150,20 @@ function complete(
   status.overdueAt = format(
     after(after(Date.parse(status.lastComplete?.verifiedAt ?? metadata.creationTimestamp ?? ''))),
   );
-  reportCondition(metadata, status, readyCondition, describeReady(status), nowMs);
+  reportCondition(metadata, status, readyCondition, describeReady({ spec, status }), nowMs);
   return status;
 }
 
-function describeReady({ lastRun }: BackupScheduleStatus): ConditionText {
-  if (lastRun === undefined) return { status: 'True', reason: 'Pending', message: 'no backup has run yet' };
+function describeReady(schedule: Pick<BackupSchedule, 'spec' | 'status'>): ConditionText {
+  const { lastRun } = schedule.status ?? {};
+  const idle = explainUnscheduled(schedule);
+  const note = idle === undefined ? '' : `; ${idle}`;
+  if (lastRun === undefined)
+    return { status: 'True', reason: 'Pending', message: `no backup has run yet${note}` };
   const { id, state, message } = lastRun;
-  return { status: state === 'Complete' ? 'True' : 'False', reason: state, message: `${id}: ${message}` };
+  return {
+    status: state === 'Complete' ? 'True' : 'False',
+    reason: state,
+    message: `${id}: ${message}${note}`,
+  };
 }

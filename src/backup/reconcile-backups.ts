@@ -3,6 +3,7 @@ import { hasFeature } from '../api/cluster/features.ts';
 import type { BackupSchedule, BackupScheduleStatus } from '../api/generated/backup-schedule.ts';
 import { backupSchedules as resource, clusters } from '../api/generated/resources.ts';
 import { clusterName } from '../api/names.ts';
+import { atMostEvery } from '../base/at-most-every.ts';
 import { describeError } from '../base/describe-error.ts';
 import type { Logger } from '../base/logger.ts';
 import { briefLine } from '../base/plain-line.ts';
@@ -15,10 +16,12 @@ import { isOtherSpec } from '../runtime/what-changed.ts';
 import { createWorkQueue, type WorkResult } from '../runtime/work-queue.ts';
 import { labelFormats, type BackupLabel } from './backup-index.ts';
 import { nameBackup } from './catalog.ts';
+import { type LockOrder, type LockStatus, lockBackups, requireVersions } from './lock/lock-backups.ts';
 import { openPlace, type PlaceDeps } from './open-place.ts';
-import { chooseFormat, planSchedule, reportRun } from './plan-schedule.ts';
+import { chooseFormat, planSchedule, reportRun, type FinishedRun } from './plan-schedule.ts';
 import { runBackup } from './run-backup.ts';
-import type { TakenBackup, TakingDeps } from './take-backup.ts';
+import type { TakingDeps } from './take-backup.ts';
+import { whileMoving } from './while-moving.ts';
 
 export interface BackupDeps extends TakingDeps, Omit<PlaceDeps, 'clusterApi'> {
   /** Selects the schedules that run here, by `spec.member`. The leader runs those without one. */
@@ -95,7 +98,7 @@ async function run(
   stored: BackupSchedule,
   running: Running,
   signal: AbortSignal,
-): Promise<TakenBackup> {
+): Promise<FinishedRun> {
   const { clusterId, clock, events, workDirectory } = deps;
   const {
     metadata: { name },
@@ -125,7 +128,30 @@ async function run(
   const warn = (reason: string, message: string): void => events.record(stored, 'Warning', reason, message);
   const cluster = await deps.clusterApi.get(clusters, { name: clusterName }, signal);
   const sharesImages = hasFeature(cluster?.status, 'changeTracking');
-  return runBackup(deps, { place, spec, label, report: notify, warn, sharesImages }, signal);
+  const backUp = () => runBackup(deps, { place, spec, label, report: notify, warn, sharesImages }, signal);
+  const { lockDays } = spec;
+  if (lockDays === undefined) return backUp();
+  const { backupStore } = place;
+  await requireVersions(backupStore).requireObjectLock(signal);
+  const taken = await backUp();
+  const order = { backupStore, label: taken.label, lockDays, previous: status?.versionList, report: notify };
+  return { ...taken, lock: await tryLocking(deps, order, signal) };
+}
+
+async function tryLocking(
+  { clock }: BackupDeps,
+  order: Omit<LockOrder, 'nowMs'>,
+  parent: AbortSignal,
+): Promise<Error | LockStatus> {
+  const notify = atMostEvery(clock, reportAgainMs, order.report);
+  const lock = async (moved: () => void, signal: AbortSignal): Promise<LockStatus> => {
+    const nowMs = await requireVersions(order.backupStore).requireObjectLock(signal);
+    return lockBackups({ ...order, nowMs, report: (message) => notify(message).then(moved) }, signal);
+  };
+  return whileMoving(clock, lock, parent).catch((error: unknown) => {
+    parent.throwIfAborted();
+    return new Error(briefLine(describeError(error), 500));
+  });
 }
 
 /** Retries, so that an election does not lose hours of work. Throws once the schedule no longer lists this run as running. */

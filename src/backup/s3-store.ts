@@ -1,25 +1,25 @@
 import { Readable } from 'node:stream';
 import { S3mini, type UploadPart } from 's3mini';
-import { systemClock } from '../base/clock.ts';
 import { ignoreCodes, systemCodeOf } from '../base/system-code-of.ts';
-import { createS3Fetch, EmbeddedS3Error } from './s3-fetch.ts';
+import { createS3Fetch } from './s3-fetch.ts';
+import { openObjectLock } from './s3-object-lock.ts';
 import { cutIntoParts } from './s3-parts.ts';
 import type { BucketAccess, ByteRange, Chunks, BackupStore } from './backup-store.ts';
+import { retried, statusOf } from './s3-retry.ts';
+import { defaultRegion } from './s3-sign.ts';
 
-// The errors that S3 tells clients to retry, whatever their status.
-const transientCodes = [
-  'InternalError',
-  'OperationAborted',
-  'RequestTimeout',
-  'ServiceUnavailable',
-  'SlowDown',
-];
-const retryAfterMs = [1_000, 10_000];
+interface ListOptions {
+  readonly delimiter?: string;
+  readonly versions?: true;
+}
+
+type VersionQuery = Partial<Record<'versionId', string>>;
+
 const abortLimitMs = 30_000;
 
 /** `place` is `https://HOST/BUCKET`, optionally followed by a directory. */
 export function openS3Store(place: string, access: BucketAccess): BackupStore {
-  const { accessKeyId, secretAccessKey, region = 'us-east-1', sessionToken = '' } = access;
+  const { accessKeyId, secretAccessKey, region = defaultRegion, sessionToken = '' } = access;
   // Checked here, because the error of an invalid header would quote the token.
   if (/[^!-~]/.test(sessionToken))
     throw new Error('the session token has spaces or characters outside ASCII');
@@ -35,12 +35,38 @@ export function openS3Store(place: string, access: BucketAccess): BackupStore {
       endpoint: `${origin}/${bucket}`,
       fetch: createS3Fetch(access, signal),
     });
-  async function list(prefix: string, options: { delimiter?: string }, signal: AbortSignal) {
-    const found = await retried(() => connect(signal).listObjects('/', prefix, undefined, options), signal);
+  async function listObjects(prefix: string, options: ListOptions, signal: AbortSignal) {
+    const found = await retried(
+      () => connect(signal).listObjects('/', prefix, undefined, { ...options }),
+      signal,
+    );
     if (found === null) throw new Error(`${origin} has no bucket ${bucket ?? ''}: create it first`);
+    return found;
+  }
+  async function list(prefix: string, options: ListOptions, signal: AbortSignal) {
+    const found = await listObjects(prefix, options, signal);
     return found.map(({ Key, Size }) => ({ path: Key.slice(prefix.length), sizeBytes: Size }));
   }
+  async function open(path: string, query: VersionQuery, signal: AbortSignal, range?: ByteRange) {
+    const key = root + path;
+    if (range !== undefined) return retried(() => readRange(connect(signal), key, range, query), signal);
+    return (await retried(() => connect(signal).getObjectResponse(key, query), signal))?.body ?? undefined;
+  }
   return {
+    versions: {
+      ...openObjectLock({ origin, bucket, root }, access),
+      list: async (directory, signal) =>
+        (await listObjects(`${root}${directory}/`, { versions: true }, signal))
+          .filter(({ IsDeleteMarker }) => IsDeleteMarker !== true)
+          .map(({ Key, Size, VersionId = 'null', IsLatest = false, LastModified }) => ({
+            path: Key.slice(root.length),
+            versionId: VersionId,
+            sizeBytes: Size,
+            isCurrent: IsLatest,
+            writtenMs: LastModified.getTime(),
+          })),
+      open: ({ path, versionId }, signal, range) => open(path, { versionId }, signal, range),
+    },
     listDirectories: async (signal) =>
       (await list(root, { delimiter: '/' }, signal)).flatMap(({ path }) =>
         path.endsWith('/') ? path.slice(0, -1) : [],
@@ -48,11 +74,7 @@ export function openS3Store(place: string, access: BucketAccess): BackupStore {
     listTree: (directory, signal) => list(`${root}${directory}/`, {}, signal),
     write: (directory, file, chunks, signal) =>
       upload(connect, `${root}${directory}/${file}`, chunks, signal),
-    async open(directory, file, signal, range) {
-      const key = `${root}${directory}/${file}`;
-      if (range !== undefined) return retried(() => readRange(connect(signal), key, range), signal);
-      return (await retried(() => connect(signal).getObjectResponse(key), signal))?.body ?? undefined;
-    },
+    open: (directory, file, signal, range) => open(`${directory}/${file}`, {}, signal, range),
     async remove(directory, file, signal) {
       await retried(() => connect(signal).deleteObject(`${root}${directory}/${file}`), signal);
     },
@@ -64,10 +86,11 @@ async function readRange(
   bucket: S3mini,
   key: string,
   { start, end }: ByteRange,
+  query: VersionQuery,
 ): Promise<Chunks | undefined> {
   const response = await bucket
-    .getObjectRaw(key, false, start, end)
-    .catch(ignoreCodes('NoSuchKey'))
+    .getObjectRaw(key, false, start, end, query)
+    .catch(ignoreCodes('NoSuchKey', 'NoSuchVersion'))
     .catch((error: unknown) => {
       // The file is truncated. That is for restic to report as damage, and not a failure of the destination.
       if (statusOf(error) === 416) return new Response();
@@ -127,30 +150,4 @@ async function uploadPart(
   const part = await bucket.uploadPart(key, id, bytes, number);
   if (part.etag === '') throw new Error(`S3 returned no ETag for part ${number}`);
   return part;
-}
-
-/** S3 fails a few requests among thousands by design. A refusal is not retried. */
-async function retried<T>(ask: () => Promise<T>, signal: AbortSignal): Promise<T> {
-  for (const waitMs of retryAfterMs) {
-    try {
-      return await ask();
-    } catch (error) {
-      signal.throwIfAborted();
-      if (!isTransient(error)) throw error;
-      await systemClock.sleep(waitMs, signal);
-    }
-  }
-  return ask();
-}
-
-function isTransient(error: unknown): boolean {
-  if (transientCodes.includes(systemCodeOf(error) ?? '')) return true;
-  if (error instanceof EmbeddedS3Error) return false;
-  // An error without a status means that no complete response arrived.
-  const status = statusOf(error) ?? 500;
-  return status >= 500 || status === 429;
-}
-
-function statusOf(error: unknown): number | undefined {
-  return error instanceof Error && 'status' in error ? Number(error.status) : undefined;
 }

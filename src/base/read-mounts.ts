@@ -1,4 +1,5 @@
 import { readFile } from 'node:fs/promises';
+import { join } from 'node:path';
 
 interface Mount {
   readonly source: string;
@@ -18,6 +19,18 @@ export async function readMounts(): Promise<readonly Mount[]> {
       const options = list.split(',');
       return { source, directory, type, options, isReadOnly: options.includes('ro') };
     });
+}
+
+/** Returns the mount that contains a resolved path. */
+export async function findMount(path: string): Promise<Mount | undefined> {
+  return (await readMounts())
+    .filter(({ directory }) => isAtOrBelow(path, directory))
+    .toSorted((a, b) => a.directory.length - b.directory.length)
+    .at(-1);
+}
+
+export function isAtOrBelow(path: string, directory: string): boolean {
+  return `${path}/`.startsWith(join(directory, '/'));
 }
 
 export function unescapeWord(word: string): string {

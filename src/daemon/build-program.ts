@@ -189,6 +189,7 @@ export function buildProgram(): Command {
     });
 
   addStopInstancesCommand(program);
+  addWaitCommand(program);
   addValidateCommand(program);
   return program;
 }
@@ -205,6 +206,17 @@ function addValidateCommand(program: Command): void {
     .command('validate', { hidden: true })
     .description('print what a new cluster would refuse in the JSON list of objects on standard input')
     .action(async () => (await import('./commands/validate.ts')).validateObjects());
+}
+
+function addWaitCommand(program: Command): void {
+  program
+    .command('wait-for-unlock')
+    .description('wait until an encrypted data directory is unlocked, and say why it is not')
+    .addOption(dataDirOption())
+    .action(async ({ dataDir }: { readonly dataDir: string }) => {
+      const { waitForUnlock } = await import('./commands/wait-for-unlock.ts');
+      await waitForUnlock(dataDir);
+    });
 }
 
 function addStopInstancesCommand(program: Command): void {

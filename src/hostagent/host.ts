@@ -13,6 +13,7 @@ import { makePlaces, type HostPlaces } from './host-places.ts';
 import { createCompressor, type Compress } from './image/compress.ts';
 import { createImageStore, type ImageStore } from './image/image-store.ts';
 import type { ImageSource } from './image/import-image.ts';
+import { type HostEncryption, createHostEncryption } from './member/host-encryption.ts';
 import type { HostFacts } from './member/host-facts.ts';
 import { createRegistryFinder, type FindInRegistry } from './image/oci/pull-image.ts';
 import { removePullWorkspace } from './image/oci/pull-workspace.ts';
@@ -105,6 +106,8 @@ export interface Host {
   readonly bgp: BgpSpeaker;
   /** Finds other firewalls that block a bridge. Absent where networks are simulated. */
   readonly findObstacles?: FindObstacles;
+  /** Absent where storage is simulated. */
+  readonly encryption?: HostEncryption;
   /** Reads the host's settings for the Member's status. Absent where instances are simulated. */
   readonly readSettings?: (signal: AbortSignal) => Promise<HostSettings>;
   readonly places: HostPlaces;
@@ -150,6 +153,7 @@ export async function createHost(deps: HostDeps): Promise<Host> {
     paths: createHostPaths(commands, places.grants),
     imageStore,
     cgroupVersion: lxcHost.cgroups.memory,
+    encryption: createHostEncryption(commands, dataDir, places.ceph),
     readSettings: (signal) =>
       readHostSettings(dataDir, lxcfsDirectory, (program, args, timeoutMs) =>
         commands.run({ program, args, timeoutMs }, signal),

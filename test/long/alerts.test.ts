@@ -37,6 +37,7 @@ const healthy: Readonly<Record<string, number>> = {
   'muster_replicator_failed namespace=default name=far': 0,
   'muster_backup_failed schedule=nightly': 0,
   'muster_backup_drill_failed schedule=nightly': 0,
+  'muster_backup_unlocked schedule=nightly': 0,
   'muster_backup_overdue schedule=nightly': 0,
 };
 
@@ -67,6 +68,7 @@ const cases: readonly (readonly [Readonly<Record<string, number>>, string?])[] =
   [{ muster_replicator_failed: 1 }, 'MusterReplicatorLagging severity=warning namespace=default name=far'],
   [{ muster_backup_failed: 1 }, 'MusterBackupFailed severity=warning schedule=nightly'],
   [{ muster_backup_drill_failed: 1 }, 'MusterBackupDrillFailed severity=critical schedule=nightly'],
+  [{ muster_backup_unlocked: 1 }, 'MusterBackupUnlocked severity=critical schedule=nightly'],
   [{ muster_backup_overdue: 1 }, 'MusterBackupTooOld severity=critical schedule=nightly'],
 ];
 

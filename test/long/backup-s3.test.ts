@@ -13,6 +13,7 @@ import { startCeph, type TestCeph } from '../support/ceph/ceph.ts';
 import { runMuster } from '../support/clients/run-muster.ts';
 import { useTestCluster } from '../support/cluster.ts';
 import { restoreOnNewHosts, tryMuster } from '../support/clusters/restore-cluster.ts';
+import { describeLocks } from '../support/contracts/lock-contract.ts';
 import { eventually } from '../support/eventually.ts';
 import { applyImage, buildInstance, waitUntilReady } from '../support/workloads/instances.ts';
 
@@ -68,6 +69,8 @@ describe("long: backups in Ceph's gateway for S3, of a shared pool that gets los
     assert.match((await tryMuster(cluster(), ['backup', 'run', 'offsite'])).stderr, /has no bucket backups/);
     assert.ok(await bucket.createBucket());
   });
+
+  describeLocks(() => ({ plain: place, access }));
 
   it('writes a large disk in parts, and keeps as many backups as it is told', async () => {
     await muster('backup', 'run', 'offsite');

@@ -55,4 +55,22 @@ describe('smoke: a rollout on the web page', function () {
       assert.equal(await visit.find('button', 'Undo').count(), 0);
     },
   );
+
+  flow(
+    'says that a new backup schedule never runs, and offers the lock only for a bucket',
+    'backups',
+    async (visit) => {
+      await visit.click(visit.find('link', 'New schedule'));
+      await visit.fill('Name', 'offsite');
+      await visit.see(visit.find('main'), 'This schedule never runs by itself');
+      await visit.fill('Lock for (days)', '30');
+      await visit.see(visit.find('main'), 'for 30 to 38 days; a lock cannot be shortened');
+      await visit.fill('Lock for (days)', '');
+      await visit.fill('Directory or bucket', '/mnt/backups');
+      await visit.fill('Member', 'n1');
+      assert.equal(await visit.page.getByLabel('Lock for (days)').count(), 0);
+      await visit.press(/^Create/);
+      await visit.see(visit.find('main'), 'Unscheduled');
+    },
+  );
 });

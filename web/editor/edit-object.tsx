@@ -4,7 +4,7 @@ import { useEffect, useLayoutEffect } from 'preact/hooks';
 
 import { secrets } from '../../src/api/builtin.ts';
 import { gitRepositoryLabel } from '../../src/api/cluster/git.ts';
-import { clusters, instances, instanceSets } from '../../src/api/generated/resources.ts';
+import { clusters, instances, instanceSets, backupSchedules } from '../../src/api/generated/resources.ts';
 import type { KubernetesObject } from '../../src/api/meta.ts';
 import { valueAt } from '../../src/base/json-object.ts';
 import { schemaOf } from '../api/discovery.ts';
@@ -16,6 +16,7 @@ import { tryWrite } from '../api/write.ts';
 import type { Effects } from '../model/effects.ts';
 import { toChange, type Write } from '../model/writes.ts';
 import { commit } from '../objects/commit.tsx';
+import { ScheduleForm } from './schedule-form.tsx';
 import { SetForm } from './set-form.tsx';
 import { editablePart, formatPath, isSame, listFineChanges, type Change } from '../model/changes.ts';
 import { afterSaving, beginDraft, listWrites, rebase, settleClash, type Draft } from '../model/draft.ts';
@@ -45,6 +46,7 @@ const forms = [
   [instances, InstanceForm],
   [instanceSets, SetForm],
   [clusters, ClusterForm],
+  [backupSchedules, ScheduleForm],
 ] as const;
 
 export function EditObject({ resource, object }: EditProps) {

@@ -1,7 +1,7 @@
 import { useSignal } from '@preact/signals';
 import { useEffect, useRef } from 'preact/hooks';
 
-import { instances, instanceSets } from '../../src/api/generated/resources.ts';
+import { instances, instanceSets, backupSchedules } from '../../src/api/generated/resources.ts';
 import type { KubernetesObject } from '../../src/api/meta.ts';
 import { readQuery, openObject } from '../api/address.ts';
 import { schemaOf } from '../api/discovery.ts';
@@ -11,6 +11,7 @@ import { findObstacle } from '../api/rights.ts';
 import { tryWrite } from '../api/write.ts';
 import { toCreate } from '../model/writes.ts';
 import { create } from '../objects/commit.tsx';
+import { ScheduleForm } from './schedule-form.tsx';
 import { SetForm } from './set-form.tsx';
 import { isSameResource, type AnyResource } from '../model/kinds.ts';
 import { buildBlank, type Schema } from '../model/schema.ts';
@@ -94,11 +95,16 @@ function Maker({ resource, schema, proposed }: MakerProps) {
 }
 
 function PlainForm({ resource, ...form }: FormProps & { readonly resource: AnyResource }) {
+  const forms = [
+    [instanceSets, SetForm],
+    [backupSchedules, ScheduleForm],
+  ] as const;
+  const Fields = forms.find(([kind]) => isSameResource(resource, kind))?.[1] ?? AllFields;
   return (
     <>
       <FieldAt {...form} path={['metadata', 'name']} />
       {resource.namespaced && <FieldAt {...form} path={['metadata', 'namespace']} />}
-      {isSameResource(resource, instanceSets) ? <SetForm {...form} /> : <AllFields {...form} />}
+      <Fields {...form} />
     </>
   );
 }

@@ -17,11 +17,11 @@ import { lazy, Loading } from '../widgets/lazy.tsx';
 import { Card, PageHead, Tabs } from '../widgets/parts.tsx';
 import { AccountPage } from './account-page.tsx';
 import { ClusterPage, ProblemsPage } from './cluster-page.tsx';
-import { WhoMay } from './who-may-page.tsx';
 
+const WhoMay = lazy(async () => (await import('../lazy-views.ts')).WhoMay);
 const NewObject = lazy(async () => (await import('../editor/new-object.tsx')).NewObject);
-const AuditPage = lazy(async () => (await import('./audit-page.tsx')).AuditPage);
-const BackupsPage = lazy(async () => (await import('./backups-page.tsx')).BackupsPage);
+const AuditPage = lazy(async () => (await import('../lazy-views.ts')).AuditPage);
+const BackupsPage = lazy(async () => (await import('../lazy-views.ts')).BackupsPage);
 const ApplyPage = lazy(async () => (await import('../editor/apply-page.tsx')).ApplyPage);
 
 export function currentRoute(): Route {

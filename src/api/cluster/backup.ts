@@ -40,6 +40,37 @@ export function isOverdue({ status }: BackupSchedule, nowMs: number): boolean {
   return Date.parse(status?.overdueAt ?? '') < nowMs;
 }
 
+/** Returns why a reconciled schedule will start no backup by itself. */
+export function explainUnscheduled({
+  spec,
+  status,
+}: Pick<BackupSchedule, 'spec' | 'status'>): string | undefined {
+  if ((spec.schedule ?? '') === '') return 'it runs only on request, because it has no schedule';
+  if (spec.suspend === true) return 'it runs only on request, because it is suspended';
+  return status?.nextRunAt === undefined ? 'its schedule matches no time within a year' : undefined;
+}
+
+export const maxLockDays = 365;
+
+/** Locks are extended in steps of a quarter of their period. */
+export function findLongestLockDays(lockDays: number): number {
+  return lockDays + Math.ceil(lockDays / 4);
+}
+
+export function describeLockPeriod(lockDays: number): string {
+  return `each run locks the retained backups for ${lockDays} to ${findLongestLockDays(lockDays)} days; a lock cannot be shortened or removed, and its storage is billed until it ends`;
+}
+
+/** Returns how the backups of a schedule with `lockDays` lack that protection. */
+export function findLockGap({ spec, status }: BackupSchedule, nowMs: number): string | undefined {
+  const { lastRun, lockedUntil, nextRunAt = '', running } = status ?? {};
+  if (spec.lockDays === undefined || lastRun === undefined) return undefined;
+  if (lockedUntil === undefined) return 'its newest backup is not locked';
+  if (Date.parse(lockedUntil) < nowMs) return `its locks ended at ${lockedUntil}`;
+  const endsEarly = running === undefined && Date.parse(lockedUntil) < Date.parse(nextRunAt);
+  return endsEarly ? `its locks end at ${lockedUntil}, before its next run` : undefined;
+}
+
 /** The reason of a BackupRestore that failed because its spec does not fit the cluster. It has changed nothing. */
 export const restoreRejectedReason = 'Rejected';
 

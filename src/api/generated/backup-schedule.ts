@@ -56,6 +56,10 @@ export interface BackupScheduleSpec {
    */
   keepMonthly?: number | undefined;
   /**
+   * After each run, locks all that the retained backups need for at least this many days, and up to a quarter longer, with S3 Object Lock in compliance mode. Nobody can shorten or remove a lock. Default: no locks.
+   */
+  lockDays?: number | undefined;
+  /**
    * Incremental: backups share their data in a restic repository. Full: each backup has a file for each disk. The default is status.format. After a change, earlier backups stay readable until they expire.
    */
   format?: ('Incremental' | 'Full') | undefined;
@@ -161,6 +165,11 @@ export interface BackupScheduleStatus {
    */
   overdueAt?: string | undefined;
   /**
+   * When the first lock on the retained backups ends, as read back from the bucket. Absent unless the newest backup is locked.
+   */
+  lockedUntil?: string | undefined;
+  versionList?: BackupScheduleStatusVersionList | undefined;
+  /**
    * The last spec.run that was handled.
    */
   request?: string | undefined;
@@ -172,6 +181,19 @@ export interface BackupScheduleStatus {
    * Ready is True if the last run, if any, produced a complete backup. Restorable is the result of the last drill, and absent before the first.
    */
   conditions?: Condition[] | undefined;
+}
+/**
+ * The newest locked list of the object versions that the retained backups need.
+ */
+export interface BackupScheduleStatusVersionList {
+  /**
+   * Its path below spec.to.
+   */
+  path: string;
+  /**
+   * Its version in the bucket.
+   */
+  versionID: string;
 }
 /**
  * The backup in progress.

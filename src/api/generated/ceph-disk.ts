@@ -20,7 +20,7 @@ export interface CephDiskSpec {
    */
   member: string;
   /**
-   * The disk or partition, preferably by its name in /dev/disk/by-id. Cannot be changed.
+   * The disk, partition or open LUKS device, preferably by its name in /dev/disk/by-id. Cannot be changed.
    */
   path: string;
 }

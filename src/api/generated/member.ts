@@ -209,6 +209,7 @@ export interface MemberStatus {
    * The fingerprint by which other members identify it: the SHA-256 in hex of its public key (DER, SubjectPublicKeyInfo).
    */
   publicKeySha256?: string | undefined;
+  encryption?: MemberStatusEncryption | undefined;
   /**
    * True if the host has wireguard-tools, and either the kernel module or wireguard-go; otherwise absent.
    */
@@ -487,6 +488,23 @@ export interface MemberStatusHealing {
    * Set by a quarantined member once it has removed the instances that were healed.
    */
   reconciled?: boolean | undefined;
+}
+/**
+ * Whether the host encrypts its data at rest, with dm-crypt, ZFS or fscrypt. Plain means that at least one disk is not encrypted, and Unknown that the storage cannot be inspected. Each pool reports its own.
+ */
+export interface MemberStatusEncryption {
+  /**
+   * The directory with the store, the Secrets and the keys.
+   */
+  dataDirectory?: ('Encrypted' | 'Plain' | 'Unknown') | undefined;
+  /**
+   * Absent if the host swaps to no disk.
+   */
+  swap?: ('Encrypted' | 'Plain' | 'Unknown') | undefined;
+  /**
+   * Absent if the member has no CephDisk.
+   */
+  cephDisks?: ('Encrypted' | 'Plain' | 'Unknown') | undefined;
 }
 /**
  * The progress of spec.update.

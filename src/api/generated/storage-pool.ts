@@ -296,6 +296,10 @@ export interface StoragePoolStatusMember {
    */
   metadataPercent?: number | undefined;
   /**
+   * Whether dm-crypt, ZFS or fscrypt encrypts the pool. Plain means that at least one disk is not encrypted. A pool on other hosts, such as on NFS or Ceph, is Unknown.
+   */
+  encryption?: ('Encrypted' | 'Plain' | 'Unknown') | undefined;
+  /**
    * The result of the last scrub, as the driver's tools report it.
    */
   scrub?: string | undefined;

@@ -15,6 +15,7 @@ import { ownKeys } from '../../runtime/key-stream.ts';
 import { differsIn } from '../../runtime/what-changed.ts';
 import { createWorkQueue, type WorkResult } from '../../runtime/work-queue.ts';
 import { listBackups } from '../catalog.ts';
+import { readListedBackups } from '../lock/version-list.ts';
 import { openPlace, openPlacedBackup } from '../open-place.ts';
 import type { OpenedBackup } from '../open-backup.ts';
 import type { BackupDeps } from '../reconcile-backups.ts';
@@ -115,8 +116,12 @@ async function publishAll(
   signal: AbortSignal,
 ): Promise<readonly string[]> {
   const place = await openPlace(deps, schedule, signal);
+  const { versions } = place.backupStore;
+  const list = schedule.spec.lockDays === undefined ? undefined : schedule.status?.versionList;
+  const locked =
+    versions && list && (await readListedBackups(versions, { ...list, versionId: list.versionID }, signal));
   const ids = new Set(
-    (await listBackups(place.backupStore, signal))
+    [...(await listBackups(place.backupStore, signal)), ...(locked ?? [])]
       .filter((one) => one.clusterId === deps.clusterId && one.schedule === schedule.metadata.name)
       .filter(({ state }) => state !== 'Unfinished')
       .map(({ id }) => id),

@@ -4,7 +4,8 @@ import { humanizeBytes } from '../../api/formats/quantity.ts';
 import type { BackupSchedule } from '../../api/generated/backup-schedule.ts';
 import { backupSchedules } from '../../api/generated/resources.ts';
 import type { BackupLabel } from '../../backup/backup-index.ts';
-import { listBackups, splitBackupDirectory } from '../../backup/catalog.ts';
+import { splitBackupDirectory } from '../../backup/catalog.ts';
+import { type ListedBackup, listWithLocked } from '../../backup/lock/locked-backups.ts';
 import { openBackupStore, readBucketAccess } from '../../backup/open-backup-store.ts';
 import { withCluster } from '../shared/cluster-connection.ts';
 import { formatObjects, type Column } from '../shared/output.ts';
@@ -32,12 +33,13 @@ export async function listSchedulesOrBackups(
     return;
   }
   const one = splitBackupDirectory(place);
-  const labels = await listBackups(
+  const { backups, suspicion } = await listWithLocked(
     await openBackupStore(one?.place ?? place, () => readBucketAccess(process.env)),
     AbortSignal.timeout(listingMs),
     console.error,
   );
-  const rows = labels
+  if (suspicion !== undefined) console.error(`warning: ${suspicion}`);
+  const rows = backups
     .filter(({ id }) => id === (one?.id ?? id))
     .map((label) => ({
       apiVersion: 'v1',
@@ -45,7 +47,9 @@ export async function listSchedulesOrBackups(
       metadata: { name: label.id },
       ...label,
     }));
-  process.stdout.write(formatObjects<(typeof rows)[number]>(rows, backupColumns, output));
+  const hasLocks = backups.some(({ lockedAt }) => lockedAt !== undefined);
+  const columns = [...backupColumns, ...(hasLocks ? lockColumns : [])];
+  process.stdout.write(formatObjects<(typeof rows)[number]>(rows, columns, output));
 }
 
 const scheduleColumns: readonly Column<BackupSchedule>[] = [
@@ -67,6 +71,7 @@ const scheduleColumns: readonly Column<BackupSchedule>[] = [
   },
   { title: 'MESSAGE', cell: ({ status }) => (status?.running ?? status?.lastRun)?.message, isWide: true },
   { title: 'FORMAT', cell: ({ status }) => status?.format, isWide: true },
+  { title: 'LOCKED UNTIL', cell: ({ status }) => status?.lockedUntil, isWide: true },
 ];
 
 const backupColumns: readonly Column<BackupLabel>[] = [
@@ -80,4 +85,9 @@ const backupColumns: readonly Column<BackupLabel>[] = [
     cell: ({ addedBytes }) => (addedBytes === undefined ? undefined : humanizeBytes(addedBytes)),
   },
   { title: 'CONSISTENCY', cell: ({ consistency }) => describeCapture({ consistency }) },
+];
+
+const lockColumns: readonly Column<ListedBackup>[] = [
+  { title: 'LOCKED AT', cell: ({ lockedAt }) => lockedAt },
+  { title: 'LOCKED UNTIL', cell: ({ lockedUntil }) => lockedUntil },
 ];

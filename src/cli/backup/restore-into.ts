@@ -6,7 +6,8 @@ import { wantsRunning } from '../../api/defaults.ts';
 import type { BackupRestoreOf } from '../../api/generated/backup-restore.ts';
 import { backupRestores, instances } from '../../api/generated/resources.ts';
 import { evaluateRunning } from '../../api/instance/instance-progress.ts';
-import { listBackups, splitBackupDirectory } from '../../backup/catalog.ts';
+import { splitBackupDirectory } from '../../backup/catalog.ts';
+import { listWithLocked, refuseSuspicious } from '../../backup/lock/locked-backups.ts';
 import { openBackupStore, readBucketAccess } from '../../backup/open-backup-store.ts';
 import { openBackup, type BackupChoice, type OpenedBackup } from '../../backup/open-backup.ts';
 import { UsageError } from '../../base/usage-error.ts';
@@ -107,12 +108,13 @@ async function openNewestWith(
   const environment = process.env;
   if ((flags.id ?? splitBackupDirectory(place)) !== undefined)
     return openBackup(place, flags, { environment, report: console.error }, signal);
-  const all = await listBackups(
+  const listing = await listWithLocked(
     await openBackupStore(place, () => readBucketAccess(environment)),
     signal,
     console.error,
   );
-  const labels = all.filter(({ state }) => state !== 'Unfinished');
+  refuseSuspicious(listing);
+  const labels = listing.backups.filter(({ state }) => state !== 'Unfinished');
   const advice = '"muster backup list PLACE" lists the backups';
   if (new Set(labels.map(({ clusterId }) => clusterId)).size > 1)
     throw new Error(`there are backups of several clusters, so choose one with --id; ${advice}`);

@@ -3,6 +3,7 @@ import { existsSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import { ignoreReasons } from '../../api/api-error.ts';
 import { namespaces, secrets } from '../../api/builtin.ts';
+import { describeLockPeriod } from '../../api/cluster/backup.ts';
 import type { BackupSchedule } from '../../api/generated/backup-schedule.ts';
 import { backupSchedules, members } from '../../api/generated/resources.ts';
 import { isUnheard } from '../../api/healing/is-unheard.ts';
@@ -31,7 +32,7 @@ interface CreateFlags extends Pick<BackupSchedule['spec'], 'member'>, SettingFla
 
 /** The flags that `create` and `set` share. An empty value stands for the default. */
 interface SettingFlags extends Partial<
-  Record<'keep' | 'keepDaily' | 'keepMonthly' | 'keepWeekly', number | ''>
+  Record<'keep' | 'keepDaily' | 'keepMonthly' | 'keepWeekly' | 'lockDays', number | ''>
 > {
   readonly schedule?: string;
   readonly drill?: string;
@@ -100,6 +101,9 @@ export async function createSchedule(
     console.error(
       `Anyone who can read ${to} gets every Secret and the cluster's keys; pass --key-file to encrypt backups.`,
     );
+  if (writer === quiet && typeof flags.lockDays === 'number')
+    console.error(`Warning: ${describeLockPeriod(flags.lockDays)}`);
+  if (!flags.schedule) console.error('Without --schedule, it runs only on request.');
   console.error(`Schedule ${name} created; "muster backup run ${name}" runs it now`);
 }
 
@@ -277,6 +281,7 @@ function readSettings(flags: SettingFlags): Readonly<Record<string, unknown>> {
     keepDaily,
     keepWeekly,
     keepMonthly,
+    lockDays: flags.lockDays,
     namespaces: namespaces && [...new Set(namespaces.split(',').map((name) => name.trim()))],
     drill:
       (flags.drill ?? flags.drillSample) === undefined

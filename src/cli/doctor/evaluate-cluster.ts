@@ -22,6 +22,7 @@ import { listNetworkProblems } from '../../api/network/network-problems.ts';
 import { keyOf, keyBeside } from '../../api/resource.ts';
 import { isProblem, standingOf } from '../../api/standing.ts';
 import { systemClock } from '../../base/clock.ts';
+import { evaluateEncryption } from './evaluate-encryption.ts';
 import { bad, good, warning, type Finding } from './finding.ts';
 import { evaluateCeph } from './evaluate-ceph.ts';
 import { evaluateBackups, evaluateUpgrade, evaluateTrash, evaluateHold } from './evaluate-upkeep.ts';
@@ -66,6 +67,7 @@ export function evaluateCluster(reading: ClusterReading): readonly Finding[] {
     ...reading.members.flatMap(evaluateStrays),
     ...evaluateCeph(reading.ceph, reading.cephDisks ?? [], reading.members.length),
     ...evaluateZfs(reading.pools ?? [], reading.members),
+    ...evaluateEncryption(reading.members, reading.pools ?? []),
     ...evaluateNetworks(reading.networks ?? []),
     ...(reading.replicators ?? []).flatMap(evaluateReplicator),
     ...(reading.backups === undefined

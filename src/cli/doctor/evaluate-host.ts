@@ -19,6 +19,8 @@ export interface HostReading {
   readonly syncMs: number | undefined;
   /** The member of the data directory, if there is one. */
   readonly member: { readonly name: string; readonly address: string } | undefined;
+  /** Says why the data directory is locked. */
+  readonly lock?: string | undefined;
   /** Whether the member's port accepts connections. */
   readonly isListening: boolean | undefined;
 }
@@ -97,7 +99,9 @@ function evaluateDisk({ syncMs }: HostReading): readonly Finding[] {
   return [syncMs < tooSlowSyncMs ? warning('disk', message, help) : bad('disk', message, help)];
 }
 
-function evaluateMember({ member, isListening, dataDir }: HostReading): Finding {
+function evaluateMember({ member, isListening, dataDir, lock }: HostReading): Finding {
+  if (lock !== undefined)
+    return bad('member', lock, 'unlock it; a musterd that waits for it then starts by itself');
   if (member === undefined) {
     return {
       subject: 'member',

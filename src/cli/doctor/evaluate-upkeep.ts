@@ -1,6 +1,6 @@
 import { hasFeature } from '../../api/cluster/features.ts';
 import { findShutdown } from '../../api/cluster/shutdown.ts';
-import { isOverdue } from '../../api/cluster/backup.ts';
+import { isOverdue, explainUnscheduled, findLockGap } from '../../api/cluster/backup.ts';
 import { findHold } from '../../api/cluster/upgrade-hold.ts';
 import { needsRebootCondition } from '../../api/cluster/upgrade.ts';
 import { findCondition } from '../../api/conditions.ts';
@@ -13,7 +13,11 @@ import { bad, good, warning, type Finding } from './finding.ts';
 /** Having no schedule is a valid choice, so it is reported without a warning. */
 export function evaluateBackups(schedules: readonly BackupSchedule[], nowMs: number): readonly Finding[] {
   if (schedules.length > 0)
-    return schedules.flatMap((one) => [evaluateSchedule(one, nowMs), ...evaluateDrill(one)]);
+    return schedules.flatMap((one) => [
+      evaluateSchedule(one, nowMs),
+      ...evaluateDrill(one),
+      ...evaluateLock(one, nowMs),
+    ]);
   return [good('backups', 'none are scheduled; create a schedule with "muster backup create"')];
 }
 
@@ -35,7 +39,27 @@ function evaluateSchedule(schedule: BackupSchedule, nowMs: number): Finding {
   if (isOverdue(schedule, nowMs)) return bad(subject, `overdue: ${newest}${trouble}`, help);
   if (lastComplete === undefined && spec.schedule === undefined && trouble === '')
     return warning(subject, `${newest}, and it has no schedule`, `muster backup run ${name}`);
-  return trouble === '' ? good(subject, newest) : warning(subject, `${newest}${trouble}`, help);
+  const idle = schedule.status?.conditions && explainUnscheduled(schedule);
+  return trouble === ''
+    ? good(subject, idle === undefined ? newest : `${newest}; ${idle}`)
+    : warning(subject, `${newest}${trouble}`, help);
+}
+
+function evaluateLock(schedule: BackupSchedule, nowMs: number): readonly Finding[] {
+  const { name } = schedule.metadata;
+  const { lockedUntil } = schedule.status ?? {};
+  const gap = findLockGap(schedule, nowMs);
+  if (gap !== undefined)
+    return [
+      bad(
+        `backup ${name}`,
+        gap,
+        `run "muster backup run ${name}", and keep lockDays above the time between runs`,
+      ),
+    ];
+  return Date.parse(lockedUntil ?? '') > nowMs
+    ? [good(`backup ${name}`, `locked until ${lockedUntil ?? ''}`)]
+    : [];
 }
 
 function evaluateDrill({ metadata: { name }, status }: BackupSchedule): readonly Finding[] {

@@ -1,13 +1,13 @@
-import { execFile } from 'node:child_process';
 import path from 'node:path';
 import { constants, open, readFile, rm, statfs } from 'node:fs/promises';
 import { connect } from 'node:net';
-import { promisify } from 'node:util';
+import { explainLockedDataDir } from '../../base/encryption/explain-lock.ts';
 import type { HostSettings } from '../../base/host-checks/check-host-settings.ts';
 import { readHostSettings } from '../../base/host-checks/read-host-settings.ts';
 import { isThere } from '../../base/is-there.ts';
 import { findLxcfsDirectory } from '../../base/lxcfs.ts';
 import { makeDirectory } from '../../base/make-directory.ts';
+import { runLocalProgram } from '../../base/run-local-program.ts';
 import type { HostReading } from './evaluate-host.ts';
 import { findMissingPrivileges } from './probe-privileges.ts';
 
@@ -36,7 +36,8 @@ const connectMs = 2_000;
 /** Inspects this host. Changes nothing, except for a temporary file. */
 export async function readHost(dataDir: string): Promise<HostReading> {
   const member = await readMember(dataDir);
-  const exists = await isThere(dataDir, constants.R_OK);
+  const lock = await explainLockedDataDir(dataDir);
+  const exists = lock === undefined && (await isThere(dataDir, constants.R_OK));
   return {
     isRoot: process.getuid?.() === 0,
     missingPrivileges: await findMissingPrivileges(),
@@ -48,19 +49,13 @@ export async function readHost(dataDir: string): Promise<HostReading> {
     freeBytes: exists ? await readFreeBytes(dataDir) : undefined,
     syncMs: exists ? await measureSync(dataDir).catch(() => undefined) : undefined,
     member,
+    lock,
     isListening: member === undefined ? undefined : await answers(member.address),
   };
 }
 
 export function readLocalSettings(dataDir: string): Promise<HostSettings> {
-  // Add the sbin directories, because an ordinary user's PATH does not lead to modprobe.
-  const env = { PATH: `${process.env['PATH'] ?? ''}:/usr/sbin:/sbin` };
-  return readHostSettings(
-    dataDir,
-    findLxcfsDirectory(process.env),
-    async (program, args, timeout) =>
-      (await promisify(execFile)(program, args, { env, timeout, killSignal: 'SIGKILL' })).stdout,
-  );
+  return readHostSettings(dataDir, findLxcfsDirectory(process.env), runLocalProgram);
 }
 
 async function findMissing(wanted: typeof programs): Promise<readonly string[]> {

@@ -2,6 +2,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import { decodeJoinToken } from '../../api/formats/join-token.ts';
 import { systemClock } from '../../base/clock.ts';
+import { refuseLockedDataDir } from '../../base/encryption/explain-lock.ts';
 import { findUserProblem } from '../../base/find-user-problem.ts';
 import { lookUpQuestions } from '../../membership/client/approach-cluster.ts';
 import { fetchToken } from '../../membership/client/fetch-token.ts';
@@ -43,6 +44,7 @@ export async function initHost(flags: InitFlags): Promise<void> {
   const userProblem = findUserProblem('muster init');
   if (userProblem !== undefined) throw new UsageError(userProblem);
   const { dataDir } = flags;
+  await refuseLockedDataDir(dataDir);
   const daemon = findDaemon();
   const host = detectHost();
   const report: (line: string) => void = console.error;

@@ -1,4 +1,5 @@
 import { type Command, Option } from 'commander';
+import { maxLockDays } from '../../api/cluster/backup.ts';
 import { addBackupFileCommands } from './backup-file-commands.ts';
 import {
   addList,
@@ -129,6 +130,11 @@ function addSettings(command: Command): Command {
     .option('--keep-daily <count>', 'also keep the newest backup of this many days', readPeriods)
     .option('--keep-weekly <count>', 'also keep the newest backup of this many weeks', readPeriods)
     .option('--keep-monthly <count>', 'also keep the newest backup of this many months', readPeriods)
+    .option(
+      '--lock-days <days>',
+      'lock the backups in S3 for this many days; a lock cannot be shortened',
+      readCount(maxLockDays),
+    )
     .option('--namespaces <names>', 'back up only these namespaces, separated by commas')
     .option('-l, --selector <labels>', 'back up only what has these labels, as KEY=VALUE,...')
     .option(

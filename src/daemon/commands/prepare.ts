@@ -1,3 +1,4 @@
+import { refuseLockedDataDir } from '../../base/encryption/explain-lock.ts';
 import { findUserProblem } from '../../base/find-user-problem.ts';
 import type { DriverFamily } from '../../hostagent/host.ts';
 import { isWildcard, requireAddress } from '../../membership/client/address.ts';
@@ -47,6 +48,7 @@ export async function prepareMember(
     );
   }
   const dataDir = describeDataDir(directory);
+  await refuseLockedDataDir(dataDir.root);
   await createDataDir(dataDir);
   await using _lock = await lockDataDir(dataDir);
   await requireSupportedVersion(dataDir);

@@ -20,6 +20,7 @@ import { watchStanding } from '../../membership/standing/watch-standing.ts';
 import { stopHelpers } from '../../hostagent/exec/spawn-helper.ts';
 import { migrateDataDir, requireSupportedVersion } from '../data-dir-version.ts';
 import { readFeatureLevels } from '../feature-levels.ts';
+import { waitForUnlock } from './wait-for-unlock.ts';
 
 export interface RunFlags {
   readonly dataDir: string;
@@ -35,6 +36,7 @@ const stopSignals = ['SIGINT', 'SIGTERM', 'SIGPWR'] as const;
 export async function runUntilSignal(flags: RunFlags): Promise<void> {
   if (flags.drivers === 'isolated') isolateProcess();
   const dataDir = describeDataDir(flags.dataDir);
+  await waitForUnlock(dataDir.root);
   // Check the version before reading the configuration, because a newer release may have changed its format.
   await requireSupportedVersion(dataDir);
   const { name } = await requireConfig(dataDir);

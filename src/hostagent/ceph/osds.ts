@@ -3,6 +3,8 @@ import { mkdir, readlink, rm, symlink } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { CephDisk } from '../../api/generated/ceph-disk.ts';
 import { encodeCephKey } from '../../api/storage/ceph.ts';
+import { explainClosedVolumes } from '../../base/encryption/explain-lock.ts';
+import { isThere } from '../../base/is-there.ts';
 import { uidOf } from '../agent-tools.ts';
 import { isBusy, listDevices, readOsdLabel, wipeDisk } from '../disk/block-devices.ts';
 import { HostError, isHostError } from '../exec/host-error.ts';
@@ -79,6 +81,7 @@ async function takeUp(tools: CephTools, disk: CephDisk, data: string, signal: Ab
 async function format(tools: CephTools, disk: CephDisk, data: string, signal: AbortSignal): Promise<string> {
   const { commands } = tools;
   const [uid, { path }] = [uidOf(disk), disk.spec];
+  await refuseLockedDisk(path);
   if (await isBusy(path)) throw new HostError('InUse', `${path} is in use`);
   // The disk has this OSD's label if an earlier attempt was interrupted.
   if ((await readOsdLabel(commands, path, signal)) === uid) await wipeDisk(commands, path, signal);
@@ -123,11 +126,17 @@ async function requireDisk(
 ): Promise<string> {
   const device = await findDisk(tools, uid, hint, signal);
   if (device !== undefined) return device;
+  await refuseLockedDisk(hint);
   const advice = 'reconnect it, or add another disk and delete this CephDisk';
   throw new HostError(
     'Unavailable',
     `its disk is gone or cannot be read, and was last at ${hint}; ${advice}`,
   );
+}
+
+async function refuseLockedDisk(path: string): Promise<void> {
+  const cause = (await isThere(path)) ? undefined : await explainClosedVolumes(path);
+  if (cause !== undefined) throw new HostError('Unavailable', `${path} is locked: ${cause}`);
 }
 
 /** Finds the device by its OSD label, because its path may change after a reboot. */

@@ -8,7 +8,7 @@ import { readKernelFile } from '../exec/read-kernel-file.ts';
 import { expectLimits } from './expect-limits.ts';
 import type { ExpectationGroup, Baseline, Expectation } from '../drift/expectation.ts';
 import { type AttachedNic, expectNic } from '../network/expect-nic.ts';
-import { unescapeWord } from '../storage/read-mounts.ts';
+import { unescapeWord } from '../../base/read-mounts.ts';
 import type { InstanceRun } from './driver.ts';
 import type { Uses } from './instance-tools.ts';
 import type { Pass } from './pass.ts';

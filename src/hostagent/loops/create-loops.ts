@@ -98,6 +98,7 @@ export function createLoops(
     ...deps,
     drivers: host.storage,
     records: poolRecords,
+    encryption: host.encryption,
     checkSmart: createSmartCheck(host.commands, clock),
     pools: informers.pools,
     paths: host.paths,
@@ -140,6 +141,7 @@ export function createLoops(
     strayItems: ofTrash.strayItems,
     readFacts: async (signal) => ({
       ...(await (host.readFacts?.(signal) ?? readHostFacts(host.commands, signal))),
+      encryption: await host.encryption?.readMember(signal),
       virtualMachines: await host.findAccelerator?.(),
       // A simulated host has no tunnels, so it lacks nothing.
       hasWireGuard: ((await host.wireGuard?.isInstalled(signal)) ?? true) || undefined,

@@ -11,7 +11,7 @@ import type { HostAgentDeps } from '../host-agent-deps.ts';
 import type { AgentInformers } from '../informers.ts';
 import { ownerOfVolume, parseInstanceHostName } from '../instance/names.ts';
 import { networkInterfaceName } from '../network/names.ts';
-import { readMounts } from '../storage/read-mounts.ts';
+import { readMounts } from '../../base/read-mounts.ts';
 import { isVolumeId, keyOfVolumeId } from '../volume/volume-id.ts';
 import type { createLoops } from './create-loops.ts';
 import { addInstance } from './instance-loop.ts';

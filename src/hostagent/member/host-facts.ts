@@ -9,6 +9,7 @@ export type HostFacts = Pick<
   | 'addresses'
   | 'architecture'
   | 'capacity'
+  | 'encryption'
   | 'hardware'
   | 'hasWireGuard'
   | 'hostname'

@@ -264,6 +264,8 @@ export interface PoolUsage {
   /** Set if the available space can be less than the unused space, as when btrfs has reserved space for metadata. */
   readonly availableBytes?: number;
   readonly health?: PoolHealth;
+  /** The directory, devices or ZFS dataset that hold the pool's data. Absent if that is on other hosts. */
+  readonly storedOn?: readonly string[];
 }
 
 /** The health facts that the driver's tools provide. */

@@ -14,6 +14,7 @@ import type { RecordStore } from '../record-store.ts';
 import type { PoolObservation, PoolRef, PoolSettings, PoolUsage, StorageDriver } from './driver.ts';
 import { locatePool, type LocatedPool, type StorageDrivers } from './locate-pool.ts';
 import { reportHealth, type HealthDeps } from './health/report-health.ts';
+import { explainUnavailable, refuseLockedPool } from './locked-pool.ts';
 import { explainMissing, listTraces, planPool } from './plan.ts';
 import { findOrphans } from './shared/find-orphans.ts';
 import { evaluateDuty, waitsForGuests } from './shared/pool-duty.ts';
@@ -128,6 +129,7 @@ async function reconcilePool(
     return requireUniqueHostname(deps, stored, isKnown, signal);
   };
   if (!isKnown) {
+    if (!isSharedDriver(driver.name)) await refuseLockedPool(deps.encryption, pool, signal);
     await beforeOpen();
     if (
       known !== undefined &&
@@ -246,7 +248,7 @@ interface WantedPool {
 }
 
 async function converge(
-  { logger, paths }: PoolAgentDeps,
+  { encryption, logger, paths }: PoolAgentDeps,
   driver: StorageDriver,
   { pool, isMade, isKnown, beforeOpen, ...desired }: WantedPool,
   signal: AbortSignal,
@@ -271,8 +273,7 @@ async function converge(
     };
   } catch (error) {
     signal.throwIfAborted();
-    if (!isMade || isHostError(error, 'Unavailable')) throw error;
-    throw new HostError('Unavailable', `using pool ${pool.name}`, { cause: error });
+    throw isMade ? await explainUnavailable(encryption, { driver, pool }, error, signal) : error;
   }
 }
 

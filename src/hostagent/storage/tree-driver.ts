@@ -198,6 +198,7 @@ async function measure({ files }: TreeDriver, { source }: PoolRef, signal: Abort
     usedBytes: (blocks - free) * blockBytes,
     availableBytes: available * blockBytes,
     health: await readDirectoryHealth(path),
+    storedOn: [path],
   };
 }
 

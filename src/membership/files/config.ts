@@ -1,4 +1,5 @@
 import { readFile } from 'node:fs/promises';
+import { refuseLockedDataDir } from '../../base/encryption/explain-lock.ts';
 import { isJsonObject } from '../../base/json-object.ts';
 import { systemCodeOf } from '../../base/system-code-of.ts';
 import type { DataDir } from './data-dir.ts';
@@ -61,6 +62,7 @@ export async function readConfig({ config }: DataDir): Promise<MemberConfig | un
 export async function requireConfig(dataDir: DataDir): Promise<MemberConfig> {
   const config = await readConfig(dataDir);
   if (config !== undefined) return config;
+  await refuseLockedDataDir(dataDir.root);
   throw new OperatorError(
     `${dataDir.root} contains no member: create one with "musterd init" or "musterd join", or pass --data-dir`,
   );

@@ -6,6 +6,7 @@ import {
   type VolumePart,
   isWritable,
 } from '../../api/capture/with-volumes.ts';
+import { describeLockPeriod } from '../../api/cluster/backup.ts';
 import { findCondition, isTrue } from '../../api/conditions.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import {
@@ -47,6 +48,7 @@ import { expandIn } from './host-view.ts';
 export function followProtection(scenario: Scenario): void {
   followCopies(scenario);
   followBackups(scenario);
+  followLocks(scenario);
   followReplication(scenario);
   followWriters(scenario);
   followVolumeParts(scenario);
@@ -147,6 +149,22 @@ function followBackups(scenario: Scenario): void {
   for (const one of [...objects.instances, ...objects.volumes])
     if (before.has(uidOf(one)) && !after.has(uidOf(one)))
       noteRisk(scenario, one, 'no schedule backs it up any more');
+}
+
+/** A longer period cannot be undone, and a shorter one weakens the next backups. */
+function followLocks(scenario: Scenario): void {
+  for (const { before, after } of scenario.listTransitions(backupSchedules)) {
+    const former = before?.spec.lockDays ?? 0;
+    const days = after?.spec.lockDays ?? 0;
+    const schedule = after ?? before;
+    if (schedule === undefined || days === former) continue;
+    const weaker = days === 0 ? 'its locks are no longer extended' : `new locks last only ${days} days`;
+    noteRisk(
+      scenario,
+      schedule,
+      days > former ? describeLockPeriod(days) : `${weaker}; an existing lock cannot be shortened`,
+    );
+  }
 }
 
 function followReplication(scenario: Scenario): void {

@@ -1,4 +1,4 @@
-import { isOverdue } from '../../api/cluster/backup.ts';
+import { isOverdue, findLockGap } from '../../api/cluster/backup.ts';
 import { isDrillNamespace } from '../../api/cluster/drill.ts';
 import { needsRebootCondition } from '../../api/cluster/upgrade.ts';
 import {
@@ -112,6 +112,17 @@ function listBackupReadings(nowMs: number): readonly Reading<BackupSchedule>[] {
         status?.lastComplete && Math.round((nowMs - Date.parse(status.lastComplete.startedAt)) / 1_000),
     ],
     ['size_bytes', 'Size of the newest complete backup.', ({ status }) => status?.lastComplete?.sizeBytes],
+    [
+      'locked_until_timestamp_seconds',
+      'When the first lock on the retained backups ends, as read back from the bucket.',
+      ({ status }) =>
+        status?.lockedUntil === undefined ? undefined : Date.parse(status.lockedUntil) / 1_000,
+    ],
+    [
+      'unlocked',
+      'Whether the schedule has lockDays, but its backups are not locked until its next run.',
+      (schedule) => findLockGap(schedule, nowMs) !== undefined,
+    ],
   ];
 }
 

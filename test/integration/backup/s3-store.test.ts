@@ -6,7 +6,7 @@ import { Readable } from 'node:stream';
 import { buffer, text } from 'node:stream/consumers';
 import { S3mini } from 's3mini';
 import { readBucketAccess } from '../../../src/backup/open-backup-store.ts';
-import { addSessionToken, type SignedRequest } from '../../../src/backup/s3-fetch.ts';
+import { signRequest, type S3Request } from '../../../src/backup/s3-sign.ts';
 import { openS3Store } from '../../../src/backup/s3-store.ts';
 
 type Call = 'abort' | 'complete' | 'create' | 'delete' | 'get' | 'head' | 'list' | 'part' | 'put';
@@ -142,7 +142,7 @@ describe('backup/s3-store', function () {
   });
 
   it('signs a session token as s3mini does in the calls that take extra headers', async () => {
-    const requests: SignedRequest[] = [];
+    const requests: S3Request[] = [];
     const bucket = new S3mini({
       ...keys,
       endpoint: place,
@@ -162,9 +162,9 @@ describe('backup/s3-store', function () {
     assert.ok(signed);
     const headers = new Headers(signed.headers);
     headers.delete('x-amz-security-token');
-    const without = headers.get('authorization')?.replace(/;x-amz-security-token,.*/, ', Signature=0');
-    headers.set('authorization', without ?? '');
-    assert.deepEqual([...addSessionToken({ ...signed, headers }, 'to/ken=', 'secret')], [...signed.headers]);
+    headers.delete('authorization');
+    const access = { ...keys, region: bucket.region, sessionToken: 'to/ken=' };
+    assert.deepEqual([...signRequest({ ...signed, headers }, access)], [...signed.headers]);
   });
 
   it('lists again after a listing that was cut off, which a prune would take for all snapshots', async () => {

@@ -11,6 +11,7 @@ export const runElsewhere: Readonly<Record<string, string>> = {
   'docs/how-to/install.md': 'test/long/packages.test.ts',
   'docs/how-to/install-npm.md': 'test/long/npm-install.test.ts',
   'docs/how-to/try-manifests.md': 'test/simulated/demo.test.ts',
+  'docs/how-to/encrypt-hosts.md': 'test/long/encrypted-host.test.ts',
   'docs/how-to/cloud.md': 'test/long/cloud.test.ts',
 };
 

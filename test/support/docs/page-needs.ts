@@ -12,7 +12,14 @@ import {
   startLinkedCluster,
   startSecondCluster,
 } from './host-needs.ts';
-import { serveCeph, serveGit, serveNfs, servePebble, serveWebhook } from './service-needs.ts';
+import {
+  serveCeph,
+  serveGit,
+  serveLockingBucket,
+  serveNfs,
+  servePebble,
+  serveWebhook,
+} from './service-needs.ts';
 import type { Stage } from './stage.ts';
 import { findCondaTool } from '../clients/conda-tools.ts';
 import type { TestCluster } from '../cluster.ts';
@@ -36,6 +43,7 @@ export const pageNeeds: ReadonlyMap<string, (stage: Stage) => Promise<void>> = n
   ['second cluster', startSecondCluster],
   ['link', startLinkedCluster],
   ['Ceph', serveCeph],
+  ['locking bucket', serveLockingBucket],
   ['NFS', serveNfs],
   ['Git server', serveGit],
   ['webhook', serveWebhook],

@@ -4,11 +4,14 @@ import { startMember, stopMember } from '../../../scripts/lab/member-process.ts'
 import type { Lab } from '../../../scripts/lab/lab.ts';
 import { describeNetwork } from '../../../scripts/lab/spec.ts';
 import { waitUntilServing } from '../../../scripts/lab/wait-until-serving.ts';
+import { readBucketAccess } from '../../../src/backup/open-backup-store.ts';
 import { startCeph } from '../ceph/ceph.ts';
 import { changeAcme } from '../clusters/acme-cluster.ts';
 import { startGanesha } from '../nfs/ganesha.ts';
 import { installNfsClient } from '../nfs/nfs-cluster.ts';
+import { startFaultyBucket } from '../servers/faulty-bucket.ts';
 import { startGitServer } from '../servers/git-server.ts';
+import { createLockingBucket } from '../servers/locking-bucket.ts';
 import { startPebble } from '../servers/pebble.ts';
 import { WebhookServer } from '../servers/webhook-server.ts';
 import type { Stage } from './stage.ts';
@@ -33,6 +36,14 @@ export async function serveNfs({ cluster: { lab }, lasting, variables }: Stage):
   );
   variables['NAS'] = address;
   await restartMembers(lab, launcher);
+}
+
+/** PLACE is in a bucket with Object Lock. */
+export async function serveLockingBucket({ cluster, started, variables }: Stage): Promise<void> {
+  const address = `${describeNetwork(cluster.lab.spec)}.1`;
+  const bucket = started.use(await startFaultyBucket(path.join(cluster.directory, 'minio'), address));
+  Object.assign(variables, bucket.variables);
+  variables['PLACE'] = await createLockingBucket(bucket.place, 'locked', readBucketAccess(bucket.variables));
 }
 
 async function restartMembers(lab: Lab, launcher: readonly string[]): Promise<void> {

@@ -1,16 +1,17 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
+import { existsSync } from 'node:fs';
 import { mkdir } from 'node:fs/promises';
 import { createServer, request as send } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import path from 'node:path';
 
 import { findFreePort } from '../../../scripts/lab/find-free-port.ts';
-import { findCondaTool } from '../clients/conda-tools.ts';
+import { root } from '../../../scripts/root.ts';
 import { eventually } from '../eventually.ts';
 
 /** `cut` drops the connection, `full` is MinIO's refusal on a full disk, and `hold` never responds. */
-export type Verdict = 'cut' | 'full' | 'hold' | 'pass';
+export type Verdict = 'cut' | 'deny' | 'full' | 'hold' | 'pass';
 
 export interface FaultyBucket extends AsyncDisposable {
   readonly place: string;
@@ -21,6 +22,9 @@ export interface FaultyBucket extends AsyncDisposable {
 
 /** MinIO with one bucket, behind a proxy at `address`. */
 export async function startFaultyBucket(directory: string, address: string): Promise<FaultyBucket> {
+  const program = path.join(root, 'build/bin/minio');
+  if (!existsSync(program))
+    throw new Error(`${program} is missing: put micromamba on the PATH, and run "sh scripts/setup full"`);
   await using stack = new AsyncDisposableStack();
   const [user, password, port] = ['backups', 'not-much-of-a-secret', await findFreePort()];
   await mkdir(path.join(directory, 'backups'), { recursive: true });
@@ -35,7 +39,7 @@ export async function startFaultyBucket(directory: string, address: string): Pro
   const words = [
     '--pdeathsig',
     'KILL',
-    findCondaTool('bin/minio'),
+    program,
     'server',
     '--quiet',
     `--address=127.0.0.1:${port}`,
@@ -60,6 +64,7 @@ export async function startFaultyBucket(directory: string, address: string): Pro
             .writeHead(507)
             .end('<Error><Code>XMinioStorageFull</Code><Message>Storage is full.</Message></Error>'),
         );
+    if (verdict === 'deny') response.writeHead(403).end('<Error><Code>AccessDenied</Code></Error>');
     if (verdict !== 'pass') return;
     const passed = send({ host: '127.0.0.1', port, method, path: url, headers }, (answer) => {
       answer.pipe(response.writeHead(answer.statusCode ?? 502, answer.headers));

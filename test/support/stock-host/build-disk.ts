@@ -69,6 +69,16 @@ export async function provideHostDisk(hasQemu: boolean): Promise<string> {
   });
 }
 
+/** Returns a directory with these packages, and their dependencies that the host lacks. */
+export async function providePackages(names: readonly string[]): Promise<string> {
+  const stack = await ensureServerLayers(false);
+  const download = `apt-get update; apt-get install -y --no-install-recommends --download-only ${names.join(' ')}
+    mkdir /mnt/out; mv /var/cache/apt/archives/*.deb /mnt/out/`;
+  return buildOnce('host-packages', [download, ...stack].join(), 'd', async (work) => {
+    await runOnStack(stack, download, { shared: work });
+  });
+}
+
 /** Returns the command that runs the host's own QEMU on this machine, so that the emulation of SVM does not depend on this machine's release. */
 export async function provideHostQemu(): Promise<readonly string[]> {
   const stack = await ensureServerLayers(true);

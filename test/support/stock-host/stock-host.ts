@@ -1,3 +1,4 @@
+import { spawn, type ChildProcess } from 'node:child_process';
 import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
@@ -108,6 +109,13 @@ export class StockHost {
   async upload(...files: readonly string[]): Promise<void> {
     const words = ['scp', ...this.#sshFlags(), ...files, `root@${hostAddress}:`];
     await runCommand('nsenter', this.#inNamespace(...words), { timeoutMs: stepMs });
+  }
+
+  /** Starts a server at the host's gateway. */
+  startNeighbor(...command: readonly string[]): ChildProcess {
+    return spawn('setpriv', ['--pdeathsig', 'KILL', 'nsenter', ...this.#inNamespace(...command)], {
+      stdio: 'ignore',
+    });
   }
 
   /** Lets `muster` reach the cluster that the host has founded. */

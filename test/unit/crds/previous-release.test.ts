@@ -61,6 +61,8 @@ const harmless: Readonly<Record<string, string>> = {
     'the previous release says which volumes it has left as they are',
   'BackupRestore.status.reading': 'it only shows progress',
   'Instance.status.standby.progress': 'it only shows progress',
+  'Member.status.encryption': 'it only describes a host',
+  'StoragePool.status.members.*.encryption': 'it only describes a pool',
   'Member.status.shutdown.armedLinks': 'it only adds a warning',
   'Instance.status.standby.copy.shutdown': 'the previous release treats the copy like any other',
   'Instance.status.standby.next.shutdown': 'the previous release treats the copy like any other',

@@ -17,16 +17,17 @@ import { capitalize } from '../../model/words.ts';
 import { descriptionColumn, linkColumn, stateColumn, timeColumn } from '../../objects/columns.tsx';
 import type { Action, View } from '../../objects/view.ts';
 import { Button } from '../../widgets/button.tsx';
-import { Loading } from '../../widgets/lazy.tsx';
+import { Loading, lazy } from '../../widgets/lazy.tsx';
 import { createImportMaker, exportAction } from '../disks/disk-actions.tsx';
 import { backupsTab } from '../storage/restore-point-view.tsx';
 import { snapshotAction, snapshotsTab } from '../storage/snapshot-view.tsx';
 import { usageColumns } from '../usage-card.tsx';
 import { InstanceCards } from './cards.tsx';
 import { copyActions } from './copy-actions.ts';
-import { Files } from './files.tsx';
 import { powerActions, whyNotRunning } from './power-actions.ts';
 import { diskActions } from './disk-actions.ts';
+
+const Files = lazy(async () => (await import('../../lazy-views.ts')).Files);
 
 const subresources = { shell: 'exec', console: 'console', screen: 'console', log: 'log' } as const;
 

@@ -4,7 +4,7 @@ import { formatTimestamp } from '../../../api/formats/timestamp.ts';
 import { listDirectory } from '../../exec/list-directory.ts';
 import { readText } from '../../exec/read-text.ts';
 import type { PoolHealth } from '../driver.ts';
-import { readMounts } from '../read-mounts.ts';
+import { findMount } from '../../../base/read-mounts.ts';
 
 const readOnlyFault =
   'its btrfs is read-only, probably after a full or failing disk; fix the disk, and stop the instances that use the pool. Only a pool in a loop file is then remounted automatically';
@@ -21,10 +21,7 @@ export function readDirectoryHealth(path: string): Promise<PoolHealth> {
 }
 
 async function read(path: string, above: readonly string[] = []): Promise<PoolHealth> {
-  const mount = (await readMounts())
-    .filter(({ directory }) => `${path}/`.startsWith(join(directory, '/')))
-    .toSorted((a, b) => a.directory.length - b.directory.length)
-    .at(-1);
+  const mount = await findMount(path);
   // `above` stops an endless recursion: a loop file may lie under the mount point of its own file system.
   if (mount?.source.startsWith('/dev/') !== true || above.includes(mount.directory)) return {};
   const device = basename(await realpath(mount.source));

@@ -1,13 +1,16 @@
 import type { StoragePool, StoragePoolStatusMember } from '../../../api/generated/storage-pool.ts';
 import type { AgentTools } from '../../agent-tools.ts';
+import type { HostEncryption } from '../../member/host-encryption.ts';
 import type { PoolUsage } from '../driver.ts';
 import type { SmartCheck } from './smart-check.ts';
 
 export interface HealthDeps extends Pick<AgentTools, 'events' | 'memberName'> {
   readonly checkSmart: SmartCheck;
+  /** Absent where storage is simulated. */
+  readonly encryption?: HostEncryption | undefined;
 }
 
-type PartHealth = Pick<StoragePoolStatusMember, 'metadataPercent' | 'scrub' | 'warnings'>;
+type PartHealth = Pick<StoragePoolStatusMember, 'encryption' | 'metadataPercent' | 'scrub' | 'warnings'>;
 type Warning = NonNullable<PartHealth['warnings']>[number];
 
 const warnPercent = 85;
@@ -16,7 +19,7 @@ const calmPercent = 83;
 
 /** Returns the health fields of this member's status entry, and records an Event for each new warning. */
 export async function reportHealth(
-  { checkSmart, events, memberName }: HealthDeps,
+  { checkSmart, encryption, events, memberName }: HealthDeps,
   stored: StoragePool,
   usage: PoolUsage,
   signal: AbortSignal,
@@ -30,7 +33,10 @@ export async function reportHealth(
   }
   if (before.length > 0 && now.length === 0)
     events.record(stored, 'Normal', 'Healthy', `${memberName}: no more warnings`);
-  return health;
+  return {
+    ...health,
+    ...(encryption && { encryption: await encryption.read(usage.storedOn ?? [], signal) }),
+  };
 }
 
 /** Returns the most severe warning first. A warning's text stays constant, because each change causes a write and an Event. */

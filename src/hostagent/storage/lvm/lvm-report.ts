@@ -53,11 +53,17 @@ export function readUsage(disks: readonly Row[], thin: Row | undefined): PoolUsa
     thinFaults[thin?.['lv_health_status'] ?? ''],
   ].filter((fault) => fault !== undefined);
   if (thin === undefined)
-    return { totalBytes: Number(size), usedBytes: Number(size) - Number(free), health: { devices, faults } };
+    return {
+      totalBytes: Number(size),
+      usedBytes: Number(size) - Number(free),
+      health: { devices, faults },
+      storedOn: devices,
+    };
   const totalBytes = Number(thin['lv_size']);
   return {
     totalBytes,
     usedBytes: Math.round((totalBytes * Number(thin['data_percent'])) / 100),
     health: { devices, faults, metadataPercent: Number(thin['metadata_percent']) },
+    storedOn: devices,
   };
 }

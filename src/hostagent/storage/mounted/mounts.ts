@@ -7,7 +7,7 @@ import type { Disk } from '../block/block-devices.ts';
 import { giveTo, readMark, sharedIds } from '../content/tree-owners.ts';
 import { findRawDevice, hideRawDevice, isRawDisk, withholdRawDevice } from '../raw/raw-device.ts';
 import { mapRawDisk, requireComplete, requireRawIdle, unmapRawDisk } from '../raw/raw-disks.ts';
-import { readMounts } from '../read-mounts.ts';
+import { readMounts } from '../../../base/read-mounts.ts';
 import { subjectOf } from './disk-names.ts';
 import { findDisk, directoryOf, requireDisk, type PoolWork, type Turn } from './pool-work.ts';
 

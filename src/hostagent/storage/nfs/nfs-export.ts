@@ -4,7 +4,7 @@ import { formatNfsExport } from '../../../api/storage/format-nfs-export.ts';
 import { HostError, isHostError } from '../../exec/host-error.ts';
 import { readText } from '../../exec/read-text.ts';
 import type { PoolUsage } from '../driver.ts';
-import { readMounts } from '../read-mounts.ts';
+import { readMounts } from '../../../base/read-mounts.ts';
 import { probeMs, readErrorOutput, type NfsTools } from './nfs-tools.ts';
 
 const mountMs = 30_000;

@@ -146,9 +146,16 @@ async function destroyZpool(work: ZfsWork): Promise<void> {
 export async function measurePool(work: ZfsWork): Promise<PoolUsage> {
   const { pool } = work;
   const whole = isTakenOver(pool) ? pool.source : topOf(pool);
-  const answer = await ask(work, 'zfs', ['list', '-Hp', '-o', 'used,available', whole]);
+  const answer = await ask(work, 'zfs', ['list', '-Hp', '-o', 'used,available,keystatus', whole]);
+  // ZFS lists the datasets without their key, but mounts none.
+  if (answer.includes('unavailable')) throw new HostError('Unavailable', `the key of ${whole} is not loaded`);
   const [usedBytes = 0, freeBytes = 0] = answer.split('\t').map(Number);
-  return { totalBytes: usedBytes + freeBytes, usedBytes, health: await readHealth(work) };
+  return {
+    totalBytes: usedBytes + freeBytes,
+    usedBytes,
+    health: await readHealth(work),
+    storedOn: [topOf(pool)],
+  };
 }
 
 async function readHealth(work: ZfsWork): Promise<PoolHealth> {

@@ -1,0 +1,26 @@
+import type { FileVersion } from '../backup-store.ts';
+import type { LockedFile } from './version-list.ts';
+
+/** restic's own lock files, which no backup needs. */
+const transientFile = /^[^/]+\/(muster-)?locks\//;
+
+/**
+ * Returns the versions that the retained backups need, with the known ends of their locks. Muster never overwrites a file of a
+ * finished backup, and removes single files only from the current repository. Any other change is not its own, and is ignored.
+ */
+export function chooseVersions(
+  found: readonly FileVersion[],
+  previous: readonly LockedFile[],
+  currentRepository: string | undefined,
+): readonly LockedFile[] {
+  const locked = new Map(previous.map((file) => [file.path, file]));
+  const needed = found.filter(({ path }) => !transientFile.test(path));
+  return [...Map.groupBy(needed, ({ path }) => path)].flatMap(([path, versions]) => {
+    const current = versions.find(({ isCurrent }) => isCurrent);
+    const isPruned = current === undefined && path.startsWith(`${currentRepository ?? ''}/`);
+    if (isPruned) return [];
+    const known = locked.get(path);
+    if (known !== undefined && versions.some(({ versionId }) => versionId === known.versionId)) return known;
+    return current ? { path, versionId: current.versionId, sizeBytes: current.sizeBytes, untilMs: 0 } : [];
+  });
+}

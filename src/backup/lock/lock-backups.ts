@@ -1,0 +1,98 @@
+import { basename } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
+import { from, lastValueFrom, mergeMap, toArray } from 'rxjs';
+import { findLongestLockDays } from '../../api/cluster/backup.ts';
+import { formatTimestamp } from '../../api/formats/timestamp.ts';
+import type { BackupScheduleStatus } from '../../api/generated/backup-schedule.ts';
+import type { BackupLabel } from '../backup-index.ts';
+import type { BackupStore, FileVersion, VersionRef, VersionedStore } from '../backup-store.ts';
+import { listBackups, listSiblings } from '../catalog.ts';
+import { isRepositoryName } from '../restic/repository.ts';
+import { chooseVersions } from './choose-versions.ts';
+import {
+  type LockedFile,
+  type VersionList,
+  findLists,
+  listDirectory,
+  readListedBackups,
+  readListedFiles,
+  writeList,
+} from './version-list.ts';
+
+export type LockStatus = Required<Pick<BackupScheduleStatus, 'lockedUntil' | 'versionList'>>;
+
+export interface LockOrder {
+  readonly backupStore: BackupStore;
+  /** The backup that has just finished. */
+  readonly label: BackupLabel;
+  readonly lockDays: number;
+  /** Taken from the cluster, not from the bucket, where a false list could claim that everything is locked. */
+  readonly previous: BackupScheduleStatus['versionList'];
+  /** The server's time, because a lock that a wrong clock has set cannot be undone. */
+  readonly nowMs: number;
+  readonly report: (progress: string) => Promise<void>;
+}
+
+const dayMs = 86_400_000;
+const parallelRequests = 8;
+
+export function requireVersions({ versions }: BackupStore): VersionedStore {
+  if (versions === undefined) throw new Error('only an S3 bucket can lock backups');
+  return versions;
+}
+
+/** Locks all that the schedule's retained backups need, and then a list of it. */
+export async function lockBackups(order: LockOrder, signal: AbortSignal): Promise<LockStatus> {
+  const { backupStore, label, nowMs, previous, report } = order;
+  const versions = requireVersions(backupStore);
+  const siblings = listSiblings(await listBackups(backupStore, signal), label);
+  const backups = [label, ...siblings.filter(({ state }) => state !== 'Unfinished')];
+  const repositories = new Set(backups.map(({ repository }) => repository).filter(isRepositoryName));
+  const found: (readonly FileVersion[])[] = [];
+  for (const directory of [...backups.map(({ id }) => id), ...repositories]) {
+    await report(`locking: listing ${directory}`);
+    found.push(await versions.list(directory, signal));
+  }
+  const known =
+    previous && (await readListedFiles(versions, { ...previous, versionId: previous.versionID }, signal));
+  const files = await extendLocks(order, chooseVersions(found.flat(), known ?? [], label.repository), signal);
+
+  const path = await writeList(backupStore, label.id, { backups, files }, signal);
+  const lists = await findLists(versions, signal);
+  const list = lists.findLast((one) => one.path === path);
+  if (list === undefined || !(await isReadBack(versions, list, { backups, files }, signal)))
+    throw new Error(`${path} was not read back as it was written, or exceeds 512 MiB`);
+  await versions.lock(list, list.untilMs, signal);
+  for (const old of lists.filter(({ isCurrent, untilMs }) => isCurrent && untilMs < nowMs))
+    await backupStore.remove(listDirectory, basename(old.path), signal);
+  return { lockedUntil: formatTimestamp(list.untilMs), versionList: { path, versionID: list.versionId } };
+}
+
+/** A lock is set beyond its period, so that most runs need not extend it. */
+async function extendLocks(
+  { backupStore, lockDays, nowMs, report }: LockOrder,
+  files: readonly LockedFile[],
+  signal: AbortSignal,
+): Promise<readonly LockedFile[]> {
+  const isDue = ({ untilMs }: LockedFile): boolean => untilMs < nowMs + lockDays * dayMs;
+  const due = files.filter(isDue);
+  const targetMs = 1_000 * Math.floor((nowMs + findLongestLockDays(lockDays) * dayMs) / 1_000);
+  const lock = async (file: LockedFile, index: number): Promise<LockedFile> => {
+    await report(`locking: ${index} of ${due.length} objects`);
+    return { ...file, untilMs: await requireVersions(backupStore).lock(file, targetMs, signal) };
+  };
+  const extended = await lastValueFrom(from(due).pipe(mergeMap(lock, parallelRequests), toArray()));
+  return [...files.filter((file) => !isDue(file)), ...extended];
+}
+
+async function isReadBack(
+  versions: VersionedStore,
+  list: VersionRef,
+  { backups, files }: VersionList,
+  signal: AbortSignal,
+): Promise<boolean> {
+  return (
+    (await readListedBackups(versions, list, signal)).length === backups.length &&
+    isDeepStrictEqual(await readListedFiles(versions, list, signal), files)
+  );
+}

@@ -1,0 +1,59 @@
+import { formatTimestamp } from '../api/formats/timestamp.ts';
+import { ignoreCodes } from '../base/system-code-of.ts';
+import type { BucketAccess, VersionedStore } from './backup-store.ts';
+import { S3Error, createS3Fetch, readElement } from './s3-fetch.ts';
+import { retried } from './s3-retry.ts';
+import { escapeReserved } from './s3-sign.ts';
+
+interface Location {
+  readonly origin: string;
+  readonly bucket: string;
+  /** The prefix of all keys. */
+  readonly root: string;
+}
+
+/** GetObjectLockConfiguration, PutObjectRetention and GetObjectRetention. */
+export function openObjectLock(
+  { origin, bucket, root }: Location,
+  access: BucketAccess,
+): Pick<VersionedStore, 'lock' | 'requireObjectLock'> {
+  function send(target: string, init: RequestInit, signal: AbortSignal): Promise<Response> {
+    return retried(async () => {
+      const response = await createS3Fetch(access, signal)(`${origin}/${bucket}/${target}`, init);
+      if (!response.ok) throw new S3Error(response.status, await response.text());
+      return response;
+    }, signal);
+  }
+  return {
+    async requireObjectLock(signal) {
+      const refusal = `bucket ${bucket} on ${origin} cannot lock backups`;
+      const response = await send('?object-lock=', {}, signal)
+        .catch(ignoreCodes('ObjectLockConfigurationNotFoundError'))
+        .catch((cause: unknown) => Promise.reject(new Error(refusal, { cause })));
+      if (readElement((await response?.text()) ?? '', 'ObjectLockEnabled') !== 'Enabled')
+        throw new Error(`${refusal}: use a bucket with Object Lock enabled, or remove spec.lockDays`);
+      const serverMs = Date.parse(response?.headers.get('date') ?? '');
+      if (Number.isNaN(serverMs)) throw new Error(`${refusal}: the server does not send its time`);
+      return serverMs;
+    },
+    async lock({ path, versionId }, untilMs, signal) {
+      const key = escapeReserved(encodeURIComponent(root + path)).replaceAll('%2F', '/');
+      const target = `${key}?retention=&versionId=${encodeURIComponent(versionId)}`;
+      const fields = `<Mode>COMPLIANCE</Mode><RetainUntilDate>${formatTimestamp(untilMs)}</RetainUntilDate>`;
+      const body = `<Retention xmlns="http://s3.amazonaws.com/doc/2006-03-01/">${fields}</Retention>`;
+      const errors: unknown[] = [];
+      const note = (error: unknown): undefined => void errors.push(error);
+      // A longer lock, such as the bucket's default, makes the server refuse this. So only what is read back counts.
+      await send(
+        target,
+        { method: 'PUT', body, headers: { 'content-type': 'application/xml' } },
+        signal,
+      ).catch(note);
+      const xml = (await (await send(target, {}, signal).catch(note))?.text()) ?? '';
+      const lockedMs = Date.parse(readElement(xml, 'RetainUntilDate'));
+      if (readElement(xml, 'Mode') === 'COMPLIANCE' && lockedMs >= untilMs) return lockedMs;
+      signal.throwIfAborted();
+      throw new Error(`bucket ${bucket} has not locked ${path} in compliance mode`, { cause: errors[0] });
+    },
+  };
+}

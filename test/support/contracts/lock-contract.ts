@@ -1,0 +1,133 @@
+import assert from 'node:assert/strict';
+import { Readable } from 'node:stream';
+import { text } from 'node:stream/consumers';
+import { setTimeout as delay } from 'node:timers/promises';
+import { labelFormats, type BackupLabel } from '../../../src/backup/backup-index.ts';
+import type { BackupStore, BucketAccess } from '../../../src/backup/backup-store.ts';
+import { nameBackup } from '../../../src/backup/catalog.ts';
+import { lockBackups, requireVersions, type LockOrder } from '../../../src/backup/lock/lock-backups.ts';
+import { listWithLocked } from '../../../src/backup/lock/locked-backups.ts';
+import { openPlacedBackup } from '../../../src/backup/open-place.ts';
+import { runBackup } from '../../../src/backup/run-backup.ts';
+import { openS3Store } from '../../../src/backup/s3-store.ts';
+import { systemClock } from '../../../src/base/clock.ts';
+import { answerWith } from '../controllers/answer-with.ts';
+import { createLockingBucket, deleteAllVersions, destroyBackups } from '../servers/locking-bucket.ts';
+
+const { signal } = new AbortController();
+const dayMs = 86_400_000;
+const report = () => Promise.resolve();
+
+/** Writes a backup whose store is `content`, and removes the schedule's others. */
+export async function writeBackup(backupStore: BackupStore, content: string, own: Partial<BackupLabel> = {}) {
+  const label: BackupLabel = {
+    id: nameBackup('offsite', Date.now()),
+    startedAt: new Date().toISOString(),
+    clusterId: 'c',
+    schedule: 'offsite',
+    isEncrypted: false,
+    format: labelFormats.Incremental,
+    state: 'Unfinished',
+    ...own,
+  };
+  const deps = {
+    clusterApi: answerWith([]),
+    clock: systemClock,
+    findEndpoint: () => undefined,
+    packStore: () => Promise.resolve(Readable.from([Buffer.from(content)])),
+    tryStore: report,
+  };
+  const run = {
+    place: { backupStore, key: undefined },
+    label,
+    spec: { keep: 1 },
+    report,
+    warn: () => undefined,
+  };
+  return (await runBackup(deps, run, signal)).label;
+}
+
+/** Also returns the paths whose locks were set. */
+export async function lockBackup(backupStore: BackupStore, label: BackupLabel, own: Partial<LockOrder> = {}) {
+  const paths: string[] = [];
+  const versions = requireVersions(backupStore);
+  const lock: typeof versions.lock = (version, ...rest) => {
+    paths.push(version.path);
+    return versions.lock(version, ...rest);
+  };
+  const watched = { ...backupStore, versions: { ...versions, lock } };
+  const nowMs = await versions.requireObjectLock(signal);
+  const order = { backupStore: watched, label, lockDays: 1, previous: undefined, nowMs, report, ...own };
+  return { ...(await lockBackups(order, signal)), paths };
+}
+
+async function readBackup(backupStore: BackupStore, { id }: BackupLabel): Promise<string> {
+  const { directory, index } = await openPlacedBackup({ backupStore, key: undefined }, id, signal);
+  return text(directory.read(index.store, signal));
+}
+
+/** `plain` is a destination in the existing bucket `backups`, which has no Object Lock. */
+export function describeLocks(server: () => { readonly plain: string; readonly access: BucketAccess }): void {
+  async function open(name: string) {
+    const { plain, access } = server();
+    const place = await createLockingBucket(plain, name, access);
+    return { place, access, backupStore: openS3Store(place, access) };
+  }
+
+  it('refuses a bucket without Object Lock by its name', async () => {
+    const versions = requireVersions(openS3Store(server().plain, server().access));
+    await assert.rejects(
+      versions.requireObjectLock(signal),
+      /bucket backups on .* cannot lock backups: use a bucket/,
+    );
+  });
+
+  it('extends the locks of reused data, lets pruned data expire, and then locks only new objects', async () => {
+    const { place, access, backupStore } = await open('extended');
+    const first = await writeBackup(backupStore, 'same');
+    // As if it had been locked almost two days ago.
+    const old = await lockBackup(backupStore, first, { nowMs: Date.now() - 2 * dayMs + 15_000 });
+    const second = await writeBackup(backupStore, 'same');
+    const extended = await lockBackup(backupStore, second, { previous: old.versionList });
+    assert(extended.paths.some((path) => path.includes('/data/') && old.paths.includes(path)));
+    assert(Math.abs(Date.parse(extended.lockedUntil) - Date.now() - 2 * dayMs) < 300_000);
+
+    const third = await writeBackup(backupStore, 'same');
+    const { paths } = await lockBackup(backupStore, third, { previous: extended.versionList });
+    assert.deepEqual(
+      paths.filter((path) => extended.paths.includes(path)),
+      [],
+    );
+
+    await delay(Math.max(0, Date.parse(old.lockedUntil) + 1_500 - Date.now()));
+    const kept = await deleteAllVersions(place, access);
+    assert.deepEqual(
+      kept.toSorted(),
+      [...extended.paths, ...paths].map((path) => `site (1)/${path}`).toSorted(),
+    );
+    for (const label of [second, third]) assert.equal(await readBackup(backupStore, label), 'same');
+  });
+
+  it('accepts locks that are longer than its period', async () => {
+    const { backupStore } = await open('shortened');
+    const label = await writeBackup(backupStore, 'kept', { format: labelFormats.Full });
+    const { lockedUntil } = await lockBackup(backupStore, label, { lockDays: 8 });
+    assert.equal((await lockBackup(backupStore, label)).lockedUntil, lockedUntil);
+  });
+
+  it('reads the first backup of an ID, after a false one was locked under that ID', async () => {
+    const { place, access, backupStore } = await open('replaced');
+    const label = await writeBackup(backupStore, 'genuine', { format: labelFormats.Full });
+    await lockBackup(backupStore, label);
+    await destroyBackups(place, access);
+    await delay(1_000);
+    await lockBackup(backupStore, await writeBackup(backupStore, 'false', label), { lockDays: 2 });
+    assert.equal(await readBackup(backupStore, label), 'genuine');
+    const { backups, suspicion } = await listWithLocked(backupStore, signal, (line) => assert.fail(line));
+    assert.deepEqual(
+      backups.map(({ sizeBytes }) => sizeBytes),
+      ['genuine'.length],
+    );
+    assert.match(suspicion ?? '', /deleted or overwritten/);
+  });
+}
