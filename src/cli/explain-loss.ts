@@ -77,30 +77,13 @@ async function requireMember({ clusterApi, signal }: ClusterConnection, name: st
     throw new Error(`member "${name}" does not exist; ${nameKnown(name, names)}`);
 }
 
-/** Returns the time of each instance's newest backup, by its key. */
 async function readBackupTimes({
   clusterApi,
   signal,
 }: ClusterConnection): Promise<ReadonlyMap<string, string>> {
   const points = await clusterApi.list(restorePoints, {}, signal).catch(ignoreReasons('NotFound'));
   const listed = await clusterApi.list(instanceResource, {}, signal).catch(ignoreReasons('Forbidden'));
-  const keys = new Map(listed?.items.map((one) => [keyBeside(one, identityOf(one.metadata)), keyOf(one)]));
-  const times = new Map<string, string>();
-  for (const point of sortNewestFirst(points?.items ?? []).toReversed())
-    for (const { capture, identity, kind, missing, name } of point.spec.items) {
-      const key =
-        identity === undefined || listed === undefined
-          ? keyBeside(point, name)
-          : keys.get(keyBeside(point, identity));
-      if (
-        key !== undefined &&
-        kind === 'Instance' &&
-        missing !== true &&
-        findInconsistency(capture) === undefined
-      )
-        times.set(key, point.spec.takenAt);
-    }
-  return times;
+  return mapBackupTimes(points?.items ?? [], listed?.items);
 }
 
 function toReport(

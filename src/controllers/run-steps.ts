@@ -38,13 +38,15 @@ export async function runSteps<T extends HasConditions, Deps>(
 ): Promise<StepsResult> {
   const changed: ConditionNews[] = [];
   const note = (
-    { condition: type, isBookkeeping = false }: Step<T, Deps>,
+    { condition: type, isBookkeeping = false, progressReasons = [] }: Step<T, Deps>,
     conditionText: ConditionText,
     isProblem: boolean,
   ) => {
     if (type === undefined) return;
     const news = setDraftCondition(draft, type, conditionText, nowMs);
-    if (news !== undefined) changed.push({ condition: news, isProblem, isBookkeeping });
+    const isProgress = progressReasons.includes(conditionText.reason);
+    if (news !== undefined)
+      changed.push({ condition: news, isProblem, isBookkeeping: isBookkeeping || isProgress });
   };
   for (const step of steps) {
     signal.throwIfAborted();

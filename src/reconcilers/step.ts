@@ -41,5 +41,7 @@ export interface Step<T, Deps> {
   readonly condition?: string;
   /** The condition is informational, and causes an Event only during a deletion. */
   readonly isBookkeeping?: boolean;
+  /** The reasons that stand for normal progress, and cause no Event. */
+  readonly progressReasons?: readonly string[];
   readonly run: (draft: T, deps: Deps, signal: AbortSignal) => Outcome | Promise<Outcome>;
 }

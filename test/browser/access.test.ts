@@ -169,6 +169,7 @@ describe('the web page: signing in, and rights', function () {
         await visit.settle();
       }
     }
+    assert.equal(await visit.find('link', 'Members', visit.find('navigation', 'Sections')).count(), 0);
     await visit.open('members');
     await visit.see(visit.find('main'), 'You do not have permission to list members.');
     await visit.open('instances/default/web');

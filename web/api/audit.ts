@@ -18,21 +18,28 @@ export interface AuditReading {
 const maxEntries = 500;
 const maxPages = 100;
 
+/** The page sends a dry run or a plan before every write. One that was denied is always shown. */
+function isPreview({ code, isDryRun, resource }: AuditEntry): boolean {
+  return (isDryRun === true || resource === 'plans') && code !== 401 && code !== 403;
+}
+
 /** Reads each member's log of the last `spanMs`. A log is read from its oldest entry, so a long one is cut at its end. */
 export async function readAudit(
   namespace: string | undefined,
   filter: Query,
   spanMs: number,
+  hasPreviews: boolean,
 ): Promise<AuditReading> {
   const path = resourcePath(auditEvents, namespace === undefined ? {} : { namespace });
   const { members, now } = await request<AuditSources>(path, { query: filter });
   const since = new Date(Date.parse(now) - spanMs).toISOString();
   const gaps: string[] = [];
+  const isShown = (entry: AuditEntry): boolean => hasPreviews || !isPreview(entry);
   const readLog = async (member: string): Promise<readonly AuditEntry[]> => {
     let [kept, cursor]: [readonly AuditEntry[], string | undefined] = [[], undefined];
     for (let pages = 0; pages < maxPages; pages += 1) {
       const page: AuditPage = await request(path, { query: { ...filter, member, since, cursor } });
-      [kept, cursor] = [[...kept, ...page.items].slice(-maxEntries), page.cursor];
+      [kept, cursor] = [[...kept, ...page.items.filter(isShown)].slice(-maxEntries), page.cursor];
       if (page.hasGap || page.unreadableCount > 0)
         gaps.push(`Some entries of member ${member} are rotated away or unreadable.`);
       if (!page.hasMore) return kept;

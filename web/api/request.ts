@@ -24,6 +24,9 @@ export const unauthorizedCount = signal(0);
 /** The Warnings of the latest write that had any. */
 export const latestWarnings = signal<readonly string[]>([]);
 
+/** The effects that the user has just confirmed. A Warning does not repeat them. */
+export const confirmedEffects = signal<readonly string[]>([]);
+
 export function withQuery(path: string, query: Query = {}): string {
   const search = formatQuery(query);
   return search === '' ? path : `${path}?${search}`;
@@ -53,7 +56,9 @@ export async function send(path: string, options: RequestOptions = {}): Promise<
   // The editor sends dry runs while the user types, and shows their effects itself.
   if (method !== 'GET' && query?.['dryRun'] === undefined) {
     const warnings = parseWarnings(response.headers.get('warning') ?? '').filter(
-      (text) => !restatesRequest(text, { method, path }),
+      (text) =>
+        !restatesRequest(text, { method, path }) &&
+        !confirmedEffects.peek().some((one) => text.includes(one)),
     );
     if (warnings.length > 0) latestWarnings.value = warnings;
   }

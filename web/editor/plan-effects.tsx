@@ -21,7 +21,9 @@ export function PlanEffects({ plan }: { readonly plan: Effects }) {
       `${object.kind} ${formatKey(object)}`,
       <Badge standing={{ tone: tones[levelOfEffects([type])], word: capitalize(effectLabels[type]) }} />,
       object.effects.map((effect, index) => (
-        <p class={index === 0 ? '' : 'muted'}>{describeEffect(effect)}</p>
+        <p class={index === 0 ? '' : 'muted'}>
+          {describeEffect(effect).replace('"muster trash restore"', 'the Trash tab under Backups')}
+        </p>
       )),
     ];
   });

@@ -6,7 +6,7 @@ import type { KubernetesObject } from '../../src/api/meta.ts';
 import type { Resource } from '../../src/api/resource.ts';
 import { nameClearly } from '../api/namespace.ts';
 import { requestPlan } from '../api/plan.ts';
-import { describeError } from '../api/request.ts';
+import { describeError, confirmedEffects } from '../api/request.ts';
 import { sendWrite, tryWrite } from '../api/write.ts';
 import { PlanEffects } from '../editor/plan-effects.tsx';
 import { findHarm, findRefusal, harms, type Effects, type Harm } from '../model/effects.ts';
@@ -34,6 +34,11 @@ export async function approve(writes: readonly Write[], intent: Intent) {
   const harm = findHarm(plan);
   if (harms.indexOf(harm) > harms.indexOf(intent.accepted ?? 'none'))
     await confirm(writes, plan, harm, intent);
+  const shown = harm === 'none' ? [] : plan.objects.flatMap(({ effects }) => effects);
+  // What follows a semicolon may have a time, which changes.
+  confirmedEffects.value = shown
+    .filter(({ type }) => type === 'Erase')
+    .map(({ message }) => message.replace(/;.*/, ''));
   return async <T extends KubernetesObject>(write: Write<T>): Promise<T> => {
     const refusal = plan.types.has('Refused') ? findRefusal(plan, write) : undefined;
     if (refusal === undefined) return sendWrite(write);

@@ -32,7 +32,22 @@ const choices = {
       ['true', 'Denied'],
     ],
   },
+  previews: {
+    label: 'Dry runs and plans',
+    options: [
+      ['', 'Hidden'],
+      ['true', 'Shown'],
+    ],
+  },
 } as const;
+const failures: Readonly<Record<number, string>> = {
+  401: 'Not signed in',
+  403: 'Denied',
+  404: 'Not found',
+  409: 'Conflict',
+  422: 'Invalid',
+  429: 'Throttled',
+};
 const hourMs = 3_600_000;
 
 /** The filters are in the URL. The log has no watch, so it is read again on request. */
@@ -40,18 +55,19 @@ export function AuditPage() {
   const [answer, readings] = [useSignal<Answer<AuditReading>>({}), useSignal(0)];
   const { scope, filter } = readAuditFilter(readQuery, namespace.value);
   const hours = Number(readQuery('hours')) || 1;
+  const hasPreviews = readQuery('previews') === 'true';
   const right = { verb: 'list', resource: auditEvents, namespace: scope };
   const isAllowed = may(right);
   useEffect(() => {
     if (isAllowed !== true) return undefined;
     let isCurrent = true;
     answer.value = {};
-    readAudit(scope, filter, hours * hourMs).then(
+    readAudit(scope, filter, hours * hourMs, hasPreviews).then(
       (value) => isCurrent && (answer.value = { value }),
       (error: unknown) => isCurrent && (answer.value = { error }),
     );
     return () => void (isCurrent = false);
-  }, [JSON.stringify(filter), scope, isAllowed, hours, readings.value]);
+  }, [JSON.stringify(filter), scope, isAllowed, hours, hasPreviews, readings.value]);
   const { value, error }: Answer<AuditReading> =
     isAllowed === false ? { error: new Error(describeLack(right)) } : answer.value;
   return (
@@ -127,7 +143,9 @@ function describeEntry(entry: AuditEntry) {
   const { at, user = 'unknown', as, address, verb, code, message, changedFields = [] } = entry;
   const object = [entry.namespace, entry.name].filter(Boolean).join('/');
   const resource = [entry.resource ?? entry.uri, entry.subresource].filter(Boolean).join('/');
-  const word = entry.isBegin === true ? 'Begun' : `${code}${entry.isDryRun === true ? ' (dry run)' : ''}`;
+  const result = code < 400 ? 'OK' : (failures[code] ?? 'Failed');
+  const word =
+    entry.isBegin === true ? 'Begun' : `${result} (${code}${entry.isDryRun === true ? ', dry run' : ''})`;
   return [
     <Ago at={at} />,
     <>

@@ -4,7 +4,7 @@ import { pathname } from '../api/address.ts';
 import { describeError } from '../api/request.ts';
 import { Dock } from '../dock/dock.tsx';
 import { root } from '../model/links.ts';
-import { sections } from '../views/sections.ts';
+import { sections, hasOffers, isOffered } from '../views/sections.ts';
 import { DialogLayer } from '../widgets/dialog.tsx';
 import { Icon } from '../widgets/icon.tsx';
 import { MenuLayer } from '../widgets/menu.tsx';
@@ -30,10 +30,10 @@ export function Frame() {
         <a href={root} class="home">
           <Logo />
         </a>
-        {sections.map((section) => (
+        {sections.filter(hasOffers).map((section) => (
           <a
             key={section.title}
-            href={section.places[0]?.href ?? root}
+            href={section.places.find(isOffered)?.href ?? root}
             aria-current={section === current ? 'page' : undefined}
           >
             <Icon of={section.icon} /> {section.title}

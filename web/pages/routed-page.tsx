@@ -12,7 +12,7 @@ import { EditObject, ObjectPage } from '../objects/object-page.tsx';
 import { Plan } from '../views/member/plans.tsx';
 import { addressView } from '../views/network-views.tsx';
 import { plainView } from '../views/plain-view.ts';
-import { findView, sections, type Section } from '../views/sections.ts';
+import { findView, sections, type Section, isOffered } from '../views/sections.ts';
 import { lazy, Loading } from '../widgets/lazy.tsx';
 import { Card, PageHead, Tabs } from '../widgets/parts.tsx';
 import { AccountPage } from './account-page.tsx';
@@ -44,7 +44,7 @@ export function RoutedPage() {
   const tabs = places.length > 1 && (
     <Tabs
       label={title}
-      tabs={places.map((place) => ({ ...place, isCurrent: place.href === homeOf(route) }))}
+      tabs={places.filter(isOffered).map((place) => ({ ...place, isCurrent: place.href === homeOf(route) }))}
     />
   );
   if (route.kind === 'page') return <NamedPage name={route.name} tabs={tabs} />;

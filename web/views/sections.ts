@@ -13,6 +13,7 @@ import {
 } from 'lucide';
 
 import * as kinds from '../../src/api/generated/resources.ts';
+import { may } from '../api/rights.ts';
 import { isSameResource, type AnyResource } from '../model/kinds.ts';
 import { linkToList, linkToPage } from '../model/links.ts';
 import { descriptionColumn, fieldColumn, linkColumn, stateColumn } from '../objects/columns.tsx';
@@ -177,6 +178,17 @@ export const sections: readonly Section[] = [
 ];
 
 export const places: readonly Place[] = sections.flatMap((section) => section.places);
+
+/** Hides the list of a cluster-wide kind that the user may not read. A namespaced one may be allowed in another namespace. */
+export function isOffered({ view }: Place): boolean {
+  const resource = view?.resource;
+  return resource === undefined || resource.namespaced || may({ verb: 'list', resource }) !== false;
+}
+
+/** A section that begins with a list needs at least one list that is offered. */
+export function hasOffers(section: Section): boolean {
+  return section.places.some((place, index) => (index === 0 || place.view !== undefined) && isOffered(place));
+}
 
 export function findView(resource: AnyResource): View | undefined {
   return places.find(({ view }) => view !== undefined && isSameResource(view.resource, resource))?.view;

@@ -23,6 +23,7 @@ export interface ReplicasDeps {
  */
 export const replicas: Step<Draft<Image>, ReplicasDeps> = {
   condition: 'Replicated',
+  progressReasons: ['Replicating'],
   run(draft, deps) {
     const online = deps.listOnlineMembers();
     const onlineNames = new Set(online);

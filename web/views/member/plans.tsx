@@ -1,13 +1,14 @@
 import { useSignal } from '@preact/signals';
 import type { ComponentChildren } from 'preact';
 
+import { mapBackupTimes } from '../../../src/api/cluster/backup-times.ts';
 import { findCondition } from '../../../src/api/conditions.ts';
 import type {
   MaintenanceReviewSpec,
   MaintenanceReviewStatus,
 } from '../../../src/api/generated/maintenance-review.ts';
 import type { Member } from '../../../src/api/generated/member.ts';
-import { instances, members } from '../../../src/api/generated/resources.ts';
+import { instances, members, restorePoints } from '../../../src/api/generated/resources.ts';
 import { forceRemovalAnnotation } from '../../../src/api/names.ts';
 import { parseKey } from '../../../src/api/resource.ts';
 import { navigate } from '../../api/address.ts';
@@ -80,13 +81,18 @@ function Loss({ loss }: { readonly loss: NonNullable<MaintenanceReviewStatus['lo
 }
 
 function PlanTable({ entries }: { readonly entries: Entries }) {
+  const points = entries.some(({ action }) => action === 'Down') ? listObjects(restorePoints) : undefined;
+  const isKnown = points?.isLoaded === true && points.refusal === undefined;
+  const backups = isKnown ? mapBackupTimes(points.items, listObjects(instances).items) : undefined;
+  const describeBackup = (at: string | undefined) => (at === undefined ? 'None' : <Ago at={at} />);
   return (
     <SmallTable
-      heads={['Instance', 'Action', 'Details']}
+      heads={['Instance', 'Action', 'Details', ...(backups ? ['Newest backup'] : [])]}
       rows={entries.map(({ name, action, to, message, ...entry }) => [
         <ObjectLink to={{ resource: instances, ...parseKey(name) }}>{name}</ObjectLink>,
         deeds[action] + (to === undefined ? '' : ` ${action === 'Move' ? 'to' : 'on'} ${to}`),
         message ?? (action === 'Move' ? describeMove(name) : describeDisk(entry)),
+        ...(backups ? [describeBackup(backups.get(name))] : []),
       ])}
       empty="No instances are affected."
       maxRows={1_000}

@@ -34,7 +34,7 @@ export async function rollBack(
   const [path, before] = [['spec', 'template'], set.spec.template];
   const write = toChange(instanceSets, set, listChanges(before, template, path));
   await commit({ ...write, changes: [{ path, before, after: template }] }, { verb: 'Roll back' });
-  report({ text: `Rolling out revision ${revision} of ${nameAll([set])}.` });
+  report({ text: `Rolling back ${nameAll([set])}. Revision ${revision} gets the next number.` });
 }
 
 function hasFailed(set: InstanceSet): boolean {
