@@ -9,7 +9,7 @@ import { useTestCluster } from '../support/cluster.ts';
 import { eventually } from '../support/eventually.ts';
 import { applyImage, waitForState, waitUntilReady } from '../support/workloads/instances.ts';
 
-/** Those of `test/cases/instances.md` that no other test covers. */
+/** The cases of LXD's test suites that no other test covers. */
 describe('long: what LXD tests of instances', function () {
   this.timeout(300_000);
   const cluster = useTestCluster({ name: 'lxdcase', subnet: 122, members: 1, prepare: applyImage });

@@ -8,7 +8,7 @@ import { useTestCluster } from '../support/cluster.ts';
 import { eventually } from '../support/eventually.ts';
 import { findTraces, prepareMoves } from '../support/workloads/moves.ts';
 
-/** Those of `test/cases/storage.md` that no other test covers. */
+/** The cases of LXD's test suites that no other test covers. */
 describe('long: what LXD tests of storage', function () {
   this.timeout(300_000);
   const cluster = useTestCluster({

@@ -7,7 +7,7 @@ import { root } from '../../../scripts/root.ts';
 const read = (name: string): string => readFileSync(path.join(root, name), 'utf8');
 
 describe('docs', () => {
-  for (const page of globSync(['*.md', 'docs/**/*.md', 'test/cases/*.md'], { cwd: root })) {
+  for (const page of globSync(['*.md', 'docs/**/*.md'], { cwd: root })) {
     it(`${page} names files that are there`, () => {
       const text = readFileSync(path.join(root, page), 'utf8');
       const named = [
@@ -21,30 +21,10 @@ describe('docs', () => {
     });
   }
 
-  for (const page of [
-    'test/cases/instances.md',
-    'docs/how-to/maintenance.md',
-    'test/cases/networks.md',
-    'test/cases/storage.md',
-    'test/cases/web.md',
-  ]) {
-    it(`${page} quotes tests that are there`, () => {
-      const quoted = [...read(page).matchAll(/\[([^\]]+)\]\(\.\.\/\.\.\/(test\/(?!cases\/)[^)]+)\)/g)];
-      const missing = quoted.filter(([, words = '', file = '']) => !read(file).includes(words));
-      assert.notEqual(quoted.length, 0);
-      assert.deepEqual(
-        missing.map(([link]) => link),
-        [],
-      );
-    });
-  }
-
-  it('test/cases/machines.md quotes tests that are there', () => {
-    const rows = [...read('test/cases/machines.md').matchAll(/`(\S+\.ts)` +\| (.+?) +\|$/gm)];
-    assert.notEqual(rows.length, 0);
-    assert.deepEqual(
-      rows.filter(([, file = '', words = '']) => !read(`test/${file}`).includes(words)).map(([row]) => row),
-      [],
-    );
+  it('cites only existing tests on the page about maintenance', () => {
+    const quoted = [...read('docs/how-to/maintenance.md').matchAll(/\[([^\]]+)\]\(\.\.\/\.\.\/(test\/[^)]+)\)/g)];
+    const missing = quoted.filter(([, words = '', file = '']) => !read(file).includes(words));
+    assert.notEqual(quoted.length, 0);
+    assert.deepEqual(missing.map(([link]) => link), []);
   });
 });
