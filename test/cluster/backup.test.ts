@@ -42,12 +42,12 @@ describe('cluster: backup and restore', function () {
     ]);
   });
 
-  it('gives it to nobody without the right', async () => {
+  it('refuses a backup to a user without the permission', async () => {
     const refusal = await cluster().tryKubectl(['get', '--raw', '/muster/v1/backup', '--as', 'eve']);
     assert.match(refusal.stderr, /User "eve" cannot get path "\/muster\/v1\/backup"/);
   });
 
-  it('refuses a file that is cut off, changed, or no backup, and leaves nothing behind', async () => {
+  it('refuses a truncated, modified or unrelated file, and leaves nothing behind', async () => {
     await cluster().kubectl(['create', 'configmap', 'too-late']);
     for (const index of [1, 2, 3]) await cluster().kill(member(index));
     for (const index of [1, 3]) await waitUntilDatabaseIsClosed(member(index));
@@ -70,7 +70,7 @@ describe('cluster: backup and restore', function () {
     }
   });
 
-  it('brings the cluster up on a host that has nothing', async () => {
+  it('restores the cluster on an empty host', async () => {
     await restore(1, file());
     await cluster().lab.start(member(1));
     await waitUntilServing(member(1));
@@ -82,7 +82,7 @@ describe('cluster: backup and restore', function () {
     await cluster().kubectl(['create', 'configmap', 'after']);
   });
 
-  it('tells a member of before that its cluster is over', async () => {
+  it('rejects a member of the cluster from before the restore', async () => {
     await cluster().lab.start(member(2));
     await eventually('n2 has ended', 30_000, async () => {
       assert.equal(await findMember(member(2)), undefined);
@@ -91,7 +91,7 @@ describe('cluster: backup and restore', function () {
     assert.match(log, /recovered without this member: it is in epoch \d+, and this member is in epoch 1/);
   });
 
-  it('lets other hosts join, under names of before too', async () => {
+  it('lets other hosts join, also under the names of former members', async () => {
     await stopMember(member(3));
     await cluster().lab.add(member(3), member(1));
     await waitUntilServing(member(3));

@@ -91,7 +91,7 @@ describe('cluster: evacuation', function () {
     assert.equal(await inside('auto', 'cat /root/diary /srv/diary'), 'first\nsecond\nfirst\nsecond');
   });
 
-  it('does the same for kubectl drain and uncordon', async () => {
+  it('evacuates and restores a member with kubectl drain and uncordon', async () => {
     const drain = () => cluster().kubectl(['drain', 'n1'], { timeoutMs: clusterTimeoutMs });
     assert.match(await drain(), /node\/n1 drained/);
     assert.deepEqual(await readContainers(cluster().lab.member(1)), {});

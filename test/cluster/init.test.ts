@@ -157,7 +157,7 @@ cluster: {enabled: true, server_name: first}
     await assert.rejects(rm(empty));
   });
 
-  it('asks nobody who is not there', async () => {
+  it('asks no questions without a terminal', async () => {
     const { code, stderr } = await run(lab.member(1), [
       'init',
       '--data-dir',

@@ -61,7 +61,7 @@ describe('cluster: joining by token', function () {
     });
   }
 
-  it('refuses what is no token', async () => {
+  it('refuses a malformed token', async () => {
     await assert.rejects(join('rubbish', 'rubbish'), /this is not a join token/);
   });
 

@@ -55,7 +55,7 @@ describe('cluster: membership', function () {
     assert.match(table, /^n6 +Online +10\.\d/m);
   });
 
-  it('moves a vote into a failure domain that is made while it runs', async () => {
+  it('moves a vote into a failure domain that is added at runtime', async () => {
     const [spare] = holdersOf(await listMembers(open()), 'spare');
     assert(spare !== undefined, 'no spare');
     await change(spare, { failureDomain: 'cellar' });
@@ -217,7 +217,7 @@ describe('cluster: membership', function () {
     await joinAgain(lost, leader, asked);
   });
 
-  it('does not reset a member on which the cluster counts', async () => {
+  it('refuses to reset a member that the cluster still needs', async () => {
     const [member] = await open().lab.listMembers();
     assert(member !== undefined);
     const reset = runMusterd(member, ['reset', '--yes', '--data-dir', member.dataDirectory]);

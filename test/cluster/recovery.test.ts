@@ -15,7 +15,7 @@ describe('cluster: a member without its database', function () {
   const open3 = useTestCluster({ name: 'reseed', subnet: 21, members: 3 });
   const member = (index: number): LabMember => open3().lab.member(index);
 
-  it('fills a replica anew whose log is damaged', async () => {
+  it('rebuilds a replica whose log is damaged', async () => {
     const third = member(3);
     await waitForVoters(['n1', 'n2', 'n3']);
     const before = await idOf(third);
@@ -29,7 +29,7 @@ describe('cluster: a member without its database', function () {
     await assertServesOldAndNew(3, 'after-damage');
   });
 
-  it('fills a replica anew whose directory is gone', async () => {
+  it('rebuilds a replica whose directory is gone', async () => {
     const second = member(2);
     const before = await idOf(second);
     await open3().kill(second);
@@ -41,7 +41,7 @@ describe('cluster: a member without its database', function () {
     await assertServesOldAndNew(2, 'after-loss');
   });
 
-  it('tells a removed member that was down meanwhile, and it stays down', async () => {
+  it('keeps a member down that was removed while it was offline', async () => {
     const third = member(3);
     await stopMember(third);
     await open3().kubectl(['delete', 'member', 'n3', '--wait=true', '--timeout=60s']);
@@ -55,7 +55,7 @@ describe('cluster: a member without its database', function () {
     assert.match(log, /This host is clean/);
   });
 
-  it('tells a removed member that runs', async () => {
+  it('notifies a running member of its removal', async () => {
     const second = member(2);
     await open3().kubectl(['delete', 'member', 'n2', '--wait=true', '--timeout=60s']);
     await eventually('n2 has ended', 30_000, async () => {

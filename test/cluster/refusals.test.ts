@@ -78,7 +78,7 @@ describe('cluster: refusals', function () {
     { name: 'a profile', spec: { profiles: ['grand'] }, want: /profile "grand" does not exist/ },
   ];
   for (const { name, spec, want } of unresolved) {
-    it(`says that ${name} that an instance wants does not exist, and makes nothing`, async () => {
+    it(`reports that ${name} of an instance does not exist, and creates nothing`, async () => {
       const host = open().lab.member(1);
       const before = await readHostState(host);
       await open().apply(instance(spec));
@@ -94,7 +94,7 @@ describe('cluster: refusals', function () {
     });
   }
 
-  it('places an instance as soon as what it wants is there', async () => {
+  it('places an instance as soon as its dependencies exist', async () => {
     await open().apply(instance({ profiles: ['default', 'grand'] }));
     await open().kubectl(['wait', '--for=condition=Resolved=False', 'instance/wrong', '--timeout=10s']);
     const profile = {
@@ -106,7 +106,7 @@ describe('cluster: refusals', function () {
     await open().kubectl(['delete', 'instance/wrong', 'profile/grand', '--timeout=40s']);
   });
 
-  it('says that a network has the subnet in which the members live, and goes on reaching them', async () => {
+  it('reports a network whose subnet overlaps that of the members, and keeps them reachable', async () => {
     const [network = ''] =
       open()
         .lab.member(1)
@@ -131,7 +131,7 @@ describe('cluster: refusals', function () {
     { name: 'content is another one', spec: { digest: `sha256:${'0'.repeat(64)}` }, want: /digest|sha256/ },
   ];
   for (const { name, spec, want } of unusable) {
-    it(`says of an image that its ${name}, and keeps nothing of it`, async () => {
+    it(`reports of an image that its ${name}, and stores none of it`, async () => {
       const host = open().lab.member(1);
       const before = await readHostState(host);
       await open().apply(buildImage('broken', spec));

@@ -75,7 +75,7 @@ describe('cluster: two tenants', function () {
     );
   });
 
-  it('sends an image of its own, and asks the doctor, without seeing the members', async () => {
+  it('lets a tenant upload an image and run doctor without access to the members', async () => {
     const { address, dataDirectory } = cluster().lab.member(1);
     const muster = musterAs(cluster().directory, `https://${address}`, owners.blue.tls);
     // Packed again, so that no other namespace has this content.
@@ -91,7 +91,7 @@ describe('cluster: two tenants', function () {
     assert.match((await muster('doctor')).stdout, /^\? +cluster +not checked: .*forbidden/m);
   });
 
-  it('the digest of an image is no key to it', async () => {
+  it("gives no access to another tenant's image by its digest", async () => {
     const { blue, red } = owners;
     const { digest } = (await blue.api.send('GET', blue.path('images/own'))).body.status as {
       readonly digest: string;
@@ -114,7 +114,7 @@ describe('cluster: two tenants', function () {
     assert.equal(content.code, 404, content.text.slice(0, 200));
   });
 
-  it('neither deletes, changes or blocks what is the other’s', async () => {
+  it("lets no tenant delete, change or block another's objects", async () => {
     const { blue, red } = owners;
     const attempts = [
       ['DELETE', blue.path('instances/web')],
@@ -157,7 +157,7 @@ describe('cluster: two tenants', function () {
     assert.equal(asOther.code, 403, asOther.text);
   });
 
-  it('each has its name, and neither takes the other’s name or address', async () => {
+  it("lets no tenant take another's DNS name or address", async () => {
     const { blue, red } = owners;
     assert.match((await inside(red, 'ping', '-c', '1', '-W', '2', 'web')).stdout, quote(red.address));
     assert.match((await inside(blue, 'ping', '-c', '1', '-W', '2', 'web')).stdout, quote(blue.address));
@@ -178,7 +178,7 @@ describe('cluster: two tenants', function () {
     await inside(red, 'ip', 'addr', 'del', `${blue.address}/24`, 'dev', 'eth0');
   });
 
-  it('neither starves the other, or the host', async () => {
+  it('lets no tenant starve another, or the host', async () => {
     const { blue, red } = owners;
     // Each ends by itself: without a protection the test fails, and not the machine that it runs on.
     const hog = 'x=0123456789abcdef; for i in $(seq 26); do x=$x$x; done; sleep 5';

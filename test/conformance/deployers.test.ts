@@ -40,7 +40,7 @@ describe('conformance: what Flux and Argo CD ask of a cluster', () => {
       typed('apply-patch+yaml'),
     );
 
-  it('Flux tells new from changed from unchanged by a dry run', async () => {
+  it('lets Flux distinguish new, changed and unchanged objects by a dry run', async () => {
     const wanted = buildInstance('a');
     assert.equal((await applyAsFlux(wanted, '&dryRun=All')).body.metadata.resourceVersion, undefined);
     const { body: made } = await applyAsFlux(wanted);
@@ -81,7 +81,7 @@ describe('conformance: what Flux and Argo CD ask of a cluster', () => {
     assert.deepEqual([applied.spec, owners], [{ image: 'busybox' }, ['kustomize-controller Apply']]);
   });
 
-  it('both act as a ServiceAccount by its name alone, with the right to that account and with its groups', async () => {
+  it('lets Flux and Argo CD impersonate a ServiceAccount by its name, with its groups', async () => {
     const post = (plural: string, object: object) =>
       api.send('POST', `/apis/${rbac}/v1/namespaces/default/${plural}`, object);
     const bind = (kind: string, name: string, subject: object) =>

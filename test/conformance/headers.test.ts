@@ -27,7 +27,7 @@ describe('headers of answers', () => {
     await server.close();
   });
 
-  it('compress what is larger than 128 KiB, for who takes it', async () => {
+  it('compress a response above 128 KiB if the client accepts that', async () => {
     const big = await api.send('GET', `${configMaps}/big`, undefined, zipped);
     assert.deepEqual([big.headers['content-encoding'], big.headers['vary']], ['gzip', 'Accept-Encoding']);
     const small = await api.send('GET', `${configMaps}/small`, undefined, zipped);
@@ -36,13 +36,13 @@ describe('headers of answers', () => {
     assert.equal(plain.headers['content-encoding'], undefined);
   });
 
-  it('name the request, and forbid to keep the answer', async () => {
+  it('carry a request ID, and forbid caching', async () => {
     const { headers } = await api.send('GET', `${configMaps}/small`);
     assert.match(String(headers['audit-id']), /^[0-9a-f-]{36}$/);
     assert.equal(headers['cache-control'], 'no-cache, private');
   });
 
-  it('are all that HEAD answers', async () => {
+  it('are returned for HEAD, without a body', async () => {
     const { code, length, bytes } = await head(`${configMaps}/small`);
     assert.deepEqual([code, length > 0, bytes], [200, true, 0]);
     assert.equal((await head(`${configMaps}/gone`)).code, 404);

@@ -97,7 +97,7 @@ describe('apiserver: hostile input', function () {
     return answer;
   }
 
-  it('takes no object of so many small fields that each write of it would cost seconds', async () => {
+  it('refuses an object with so many small fields that each write would take seconds', async () => {
     const data = Object.fromEntries(Array.from({ length: 60_000 }, (_, index) => [`k${index}`, '']));
     const managedFields = Array.from({ length: 12_000 }, (_, index) => ({
       manager: `m${index}`,
@@ -125,14 +125,14 @@ describe('apiserver: hostile input', function () {
     assert.match(await exchange('\x16\x03\x01 nonsense\r\n\r\n'), /^HTTP\/1\.1 400 /);
   });
 
-  it('keeps answers whole where a body that waits to be asked for comes behind another request', async () => {
+  it('keeps responses intact if a pipelined request expects 100-continue', async () => {
     const last = 'PUT /version HTTP/1.1\r\nHost: x\r\nConnection: close\r\nExpect: 100-continue\r\n\r\n';
     const answer = await exchange(`GET /version HTTP/1.1\r\nHost: x\r\n\r\n${last}`);
     assert.doesNotMatch(answer, /\r\n\r\nHTTP\/1\.1 100 /);
     assert.match(answer, /HTTP\/1\.1 404 [^]*\r\n\r\n404 page not found\n$/);
   });
 
-  it('refuses a body whose length is said twice', async () => {
+  it('refuses a request that states its body length twice', async () => {
     const head = `POST ${configMaps} HTTP/1.1\r\nHost: x\r\nContent-Length: 5\r\nTransfer-Encoding: chunked\r\n\r\n`;
     assert.match(await exchange(`${head}0\r\n\r\nGET / HTTP/1.1\r\n\r\n`), /^HTTP\/1\.1 400 /);
   });
@@ -182,7 +182,7 @@ describe('apiserver: hostile input', function () {
     assert(grown < 500, `grown by ${Math.round(grown)} MB for 15 readers of 10 MB`);
   });
 
-  it('outlives streams that are reset as soon as they are opened', async () => {
+  it('survives streams that are reset as soon as they are opened', async () => {
     const session = await openSession();
     for (let count = 0; count < 3_000 && !session.destroyed; count += 1) {
       const stream = session.request({ ':path': configMaps });

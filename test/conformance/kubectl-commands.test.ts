@@ -84,7 +84,7 @@ describe('commands of kubectl', function () {
     assert.equal(await ask('get configmaps -l app=prune -o name'), 'configmap/kept\n');
   });
 
-  it('get all and cluster-info ask for kinds that there are none of', async () => {
+  it('get all and cluster-info work although their kinds have no objects', async () => {
     assert.match((await kubectl.run(['get', 'all'])).stderr, /^No resources found/);
     assert.match(await ask('cluster-info'), /control plane.* is running/);
     await ask(
@@ -99,7 +99,7 @@ describe('commands of kubectl', function () {
     );
   });
 
-  it('proxy hands on that a body is too large, also while it is still being sent', async () => {
+  it('proxy passes on the error for a body that is too large, also during the upload', async () => {
     const proxy = kubectl.start(['proxy', '--port=0']);
     try {
       const port = await readPort(proxy);
@@ -143,7 +143,7 @@ describe('commands of kubectl', function () {
     }
   });
 
-  it('auth can-i --list names the rules of a person', async () => {
+  it('auth can-i --list names the rules of a user', async () => {
     await ask('create role reader --verb=get,list --resource=configmaps');
     await ask('create rolebinding reader --role=reader --user=rita');
     const rules = await ask('auth can-i --list --as=rita');
@@ -210,13 +210,13 @@ source: {component: test}
     assert.equal(await ask('get widget one -o jsonpath={.spec.size}'), '7');
   });
 
-  it('delete --all and by label empties, and waits', async () => {
+  it('delete --all and delete by label remove the objects, and wait', async () => {
     assert.match(await ask('delete configmaps -l page=yes-it-is --timeout=20s'), /page-22/);
     await ask('delete widgets --all --timeout=20s');
     assert.equal(await ask('get widgets -o name'), '');
   });
 
-  it('get --raw, api-versions, cluster-info dump of the version', async () => {
+  it('get --raw, api-versions and the version query work', async () => {
     assert.match(await ask('api-versions'), /^example\.com\/v1$/m);
     assert.match(await ask('get --raw /readyz?verbose'), /ok/);
     assert.match(await ask('get --raw /'), /"\/apis\/example.com\/v1"/);

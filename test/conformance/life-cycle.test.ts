@@ -63,7 +63,7 @@ describe('the life of an object', () => {
     await expectRefusal(`${leases}/turn`, lease, [422, 'Invalid', /must be specified for an update/]);
   });
 
-  it('keeps its name while it ends, and takes no new finalizer', async () => {
+  it('keeps its name while it is terminating, and accepts no new finalizer', async () => {
     await create('ending', { finalizers: [kept] });
     const deleted = await api.send('DELETE', `${profiles}/ending`);
     assert.deepEqual([deleted.code, deleted.body.metadata.generation], [200, 2]);
@@ -78,7 +78,7 @@ describe('the life of an object', () => {
     assert.equal((await api.send('GET', `${profiles}/ending`)).code, 404);
   });
 
-  it('warns of a finalizer that may be that of others', async () => {
+  it('warns of a finalizer name that is not domain-qualified', async () => {
     const { headers } = await api.send(
       'POST',
       `${profiles}?dryRun=All`,
@@ -90,7 +90,7 @@ describe('the life of an object', () => {
     );
   });
 
-  it('ends with others that a selector names, and they are listed', async () => {
+  it('is deleted with a collection by a selector, which returns the deleted objects', async () => {
     for (const name of ['one', 'two']) await create(name, { labels: { batch: 'yes' } });
     await create('bystander');
     const { code, body } = await api.send('DELETE', `${profiles}?labelSelector=batch%3Dyes`);
@@ -99,7 +99,7 @@ describe('the life of an object', () => {
     assert.equal((await api.send('GET', `${profiles}/bystander`)).code, 200);
   });
 
-  it('does not begin in a namespace that ends', async () => {
+  it('cannot be created in a terminating namespace', async () => {
     await api.send('POST', '/api/v1/namespaces', { metadata: { name: 'closing', finalizers: [kept] } });
     await api.send('DELETE', '/api/v1/namespaces/closing');
     const late = { metadata: { name: 'late' } };

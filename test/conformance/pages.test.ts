@@ -22,7 +22,7 @@ describe('pages of a list', function () {
     await server.close();
   });
 
-  it('show one moment together, whatever is written meanwhile', async () => {
+  it('show one consistent snapshot despite concurrent writes', async () => {
     const plan = fc.record({
       present: fc.uniqueArray(names, { maxLength: 12 }),
       limit: fc.integer({ min: 1, max: 5 }),
@@ -53,7 +53,7 @@ describe('pages of a list', function () {
     );
   });
 
-  it('hold more rows than asked for once somebody goes through a long table, and never more objects', async () => {
+  it('exceed the limit for the later pages of a table, but never for a list of objects', async () => {
     const collection = await createNamespace();
     await fill(collection, 3_000);
     const table = { accept: 'application/json;as=Table;v=v1;g=meta.k8s.io,application/json' };
@@ -68,7 +68,7 @@ describe('pages of a list', function () {
     assert.deepEqual(await sizesOf(1_000, {}), [1_000, 1_000, 1_000]);
   });
 
-  it('tell all clients but kubectl who owns the fields of what is in a row', async () => {
+  it('include managedFields in table rows for all clients but kubectl', async () => {
     const collection = await createNamespace();
     await fill(collection, 2);
     for (const agent of ['kubectl/v1.33.1 (linux/amd64) kubernetes/1', 'k9s/v0.50.0']) {

@@ -89,7 +89,7 @@ describe('thin pools:', () => {
 });
 
 describe('pools:', () => {
-  it('says what a host without LVM lacks, and lets the pool go', async () => {
+  it('names the missing packages on a host without LVM, and allows deleting the pool', async () => {
     run('mv /usr/sbin/lvm /usr/sbin/lvm.away');
     using _ = { [Symbol.dispose]: () => void run('mv /usr/sbin/lvm.away /usr/sbin/lvm') };
     await assert.rejects(open('none').apply(createPool()), /needs the packages lvm2/);
@@ -129,7 +129,7 @@ describe('pools:', () => {
     assert.equal(takeStock(), withThinPool);
   });
 
-  it('is missing without its file, and back with it after the host was started', async () => {
+  it('reports a pool without its loop file as missing, and reopens it after a host restart', async () => {
     const kept = open('kept');
     await kept.apply(createPool(), create);
     await kept.inside('echo kept >letter');
@@ -145,7 +145,7 @@ describe('pools:', () => {
     assert(!existsSync('/tmp/kept.img'));
   });
 
-  it('stays while somebody has a volume in its group, also under another name', async () => {
+  it('keeps a pool while its volume group has a foreign volume, also under another name', async () => {
     const own = open('own', thick);
     await own.apply(createPool());
     const group = run('vgs --noheadings -o vg_name @muster.pool=uid-own').trim();
@@ -155,7 +155,7 @@ describe('pools:', () => {
     await assert.rejects(own.apply(deletePool), /volume group renamed/);
   });
 
-  it('says that a thin pool is full, and is well again when a volume goes', async () => {
+  it('reports a full thin pool, which recovers when a volume is deleted', async () => {
     const small = open('small');
     await small.apply(createPool(32), create);
     await assert.rejects(small.inside('dd if=/dev/zero of=large bs=1M count=40 conv=fsync 2>&1'));
@@ -166,7 +166,7 @@ describe('pools:', () => {
     assert.deepEqual((await small.measure()).health?.faults, []);
   });
 
-  it('shows nothing in a thick copy of what was on the disk before, and says when there is no room', async () => {
+  it('exposes no earlier disk content in a thick copy, and reports a lack of space', async () => {
     const used = open('used', { ...thick, volumeSize: '16MiB' });
     await used.apply(createPool(64));
     run(
@@ -205,7 +205,7 @@ describe('pools:', () => {
     assert.match(await findDiskOf(lax, web), /root\.img$/);
   });
 
-  it('wakes a disk that a killed command has left suspended', async () => {
+  it('resumes a device that a killed command has left suspended', async () => {
     const still = open('still');
     await still.apply(createPool(), create, { action: 'attachVolume', name: web });
     run(`dmsetup suspend $(findmnt -no SOURCE ${guest.host.places.pools}/still/instances/${web})`);

@@ -24,14 +24,14 @@ for (const [pool, words, root] of [
       assert.match(muster('exec web -- sh -c "echo before >/letter; cat /proc/mounts"'), root);
     });
 
-    it('goes back to a snapshot that was taken while it ran', () => {
+    it('restores a snapshot that was taken while it ran', () => {
       muster('snapshot web first');
       muster('exec web -- rm /letter');
       muster('restore web first');
       assert.equal(muster('exec web -- cat /letter'), 'before\n');
     });
 
-    it('leaves nothing', () => {
+    it('leaves nothing on the host after the deletion', () => {
       muster('delete web --force');
       muster(`storage delete ${pool}`);
       run(`timeout 120 sh -c 'while [ -e ${dataDir}/pools/${pool}.img ]; do sleep 1; done'`);

@@ -77,7 +77,7 @@ describe('cards on a parent:', () => {
     await lab.unplug('one', nic);
   });
 
-  it('host-bridge: passes the tags that the card names and no others', async () => {
+  it('host-bridge: passes the tags that the NIC names and no others', async () => {
     const network = await make('lan', { type: 'host-bridge', parent: 'their0', ...open });
     const nic = buildNic('one', network, { name: 'net0', vlan: 15, taggedVlans: [20] });
     await lab.plug('one', nic);
@@ -89,7 +89,7 @@ describe('cards on a parent:', () => {
     await lab.unplug('one', nic);
   });
 
-  it('macvlan: a filtered card gets into no VLAN by tags of its own', async () => {
+  it('macvlan: a filtered NIC gets into no VLAN by tags of its own', async () => {
     const nic = buildNic('one', await make('lan', { type: 'macvlan', parent: 'wire0' }), { name: 'net0' });
     await lab.plug('one', nic);
     const tag = 'ip link add link net0 name v10 up type vlan id 10; ip addr add 10.7.10.8/24 dev v10';
@@ -99,7 +99,7 @@ describe('cards on a parent:', () => {
     await lab.unplug('one', nic);
   });
 
-  it('macvlan: cards share a VLAN interface, which goes with the last; one of the host’s own stays', async () => {
+  it('macvlan: NICs share a VLAN interface, which goes with the last; one of the host’s own stays', async () => {
     const network = await make('lan', { type: 'macvlan', parent: 'wire0', ...open });
     const [first, second, third] = ([10, 10, 20] as const).map((vlan, index) =>
       buildNic('one', network, { name: `net${index}`, vlan }),
@@ -115,7 +115,7 @@ describe('cards on a parent:', () => {
     guest.run('ip link delete own20');
   });
 
-  it('physical: hardware comes back as it was, also from a container that has hidden it behind a forgery', async () => {
+  it('physical: returns the NIC to the host unchanged, also if the container has replaced it with a fake one', async () => {
     const network = await make('nic', { type: 'physical', parent: 'spare0', ...open });
     const nic = buildNic('two', network, { name: 'net0' });
     await lab.start('two', nic);

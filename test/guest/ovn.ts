@@ -103,7 +103,7 @@ describe('OVN with the datapath of the kernel', function () {
     console.log(guest.run(script));
   });
 
-  it('starts a switch of its own where none runs', async () => {
+  it('starts its own Open vSwitch if none runs', async () => {
     const { report, tls } = await keep(hosts[0]);
     assert.equal(report.datapath, 'Kernel');
     const own = { member: 'h2', address: '192.0.2.2', since: 'now', isFounder: true };
@@ -114,7 +114,7 @@ describe('OVN with the datapath of the kernel', function () {
     assert.deepEqual((await keep(hosts[0])).report.uplinks, ['world']);
   });
 
-  it('takes the switch and the controller of the host where they run', async () => {
+  it("uses the host's Open vSwitch and ovn-controller if they run", async () => {
     guest.run(
       '(/usr/share/openvswitch/scripts/ovs-ctl --system-id=theirs start; ovs-vsctl add-br theirs; /usr/share/ovn/scripts/ovn-ctl start_controller) >/tmp/started 2>&1',
     );
@@ -122,7 +122,7 @@ describe('OVN with the datapath of the kernel', function () {
     assert.doesNotMatch(guest.run('ls /tmp/h1/ovn'), /\.pid/);
   });
 
-  it('carries TCP between them, and to the world', async () => {
+  it('carries TCP between instances, and to the outside', async () => {
     const ports = hosts.map(({ name, number, nic: { id, hwaddr } }): NetworkPort => ({
       apiVersion: '',
       kind: '',
@@ -163,7 +163,7 @@ describe('OVN with the datapath of the kernel', function () {
     }
   });
 
-  it('leaves the host its own switch, and nothing else', async () => {
+  it("leaves only the host's own switch after the cleanup", async () => {
     for (const { nic, driver, ovn, run } of hosts.toReversed()) {
       run(`ip link delete ${nic.id}`);
       await driver.apply(spec, { action: 'deleteNetwork' }, signal);

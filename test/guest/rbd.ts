@@ -27,7 +27,7 @@ describe('ceph with the module rbd', function () {
     guest.run('ip address add $(cat address) dev eth0; ip link set eth0 up');
   });
 
-  it('takes the kernel without being told, and grows a disk that is mounted', async () => {
+  it('uses the kernel client by default, and grows a mounted disk', async () => {
     await apply({ action: 'createVolume', volume: { name, from: { kind: 'nothing' } } });
     await apply({ action: 'limitVolume', name, sizeBytes: 96 * 1024 ** 2 });
     assert.match(runIn(name, 'echo before >letter; df -m .'), /^\/dev\/rbd\d+ +[89]\d /m);
@@ -58,7 +58,7 @@ describe('ceph with the module rbd', function () {
     assert.equal(runIn(name, 'cat letter', other), 'synced\n');
   });
 
-  it('lets go of both', async () => {
+  it('unmaps both disks', async () => {
     await apply({ action: 'closePool' });
     assert.equal(guest.run('ls /sys/bus/rbd/devices'), '');
   });

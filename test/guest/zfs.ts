@@ -71,7 +71,7 @@ function open(name: string, own: Partial<PoolRef> = {}, driver = zfsOf(guest.hos
 }
 
 describe('a host without zfs', () => {
-  it('says what it lacks, and lets the pool go', async () => {
+  it('names the missing packages, and allows deleting the pool', async () => {
     await assert.rejects(open('none').apply(createPool), /zfsutils-linux and zfs-dkms/);
     await open('none').apply(deletePool);
   });
@@ -102,7 +102,7 @@ function describeZvols(): void {
     describeRawDisk('zfs', here, directory);
     describeTransfer('zvols to zvols', here, there);
 
-    it('finds them after an import, and sends them to datasets as files', async () => {
+    it('finds zvols after a zpool import, and sends them to datasets as files', async () => {
       await here().apply(create(sent));
       await here().inside(sent, 'echo kept >letter');
       await here().apply({ action: 'detachVolume', name: sent });
@@ -219,7 +219,7 @@ function describeTransfers(): void {
     );
   });
 
-  it('renews a copy by what has changed since a snapshot that is gone', async () => {
+  it('refreshes a copy incrementally after its base snapshot was deleted', async () => {
     await here().apply(create(sent));
     await here().inside(sent, 'head -c 2M /dev/urandom >large');
     const mebibytes = [];
@@ -255,7 +255,7 @@ function describeTransfers(): void {
     await there().apply(remove(received));
   });
 
-  it('sends once what snapshots share, also after a stream was cut off; and after a restore what is right', async () => {
+  it('sends data shared by snapshots once, also after an interrupted stream, and the right data after a restore', async () => {
     await here().apply(create(sent));
     await here().inside(sent, 'head -c 4M /dev/urandom >large');
     for (const snapshot of ['a', 'b', 'c']) {
@@ -324,7 +324,7 @@ function describeVolumes(): void {
     assert.equal(await pool().inside(web, 'stat -c %u root/letter'), '0\n');
   });
 
-  it('holds no more than its size, which is never less than it holds', async () => {
+  it("enforces a volume's size, and refuses one below its usage", async () => {
     await pool().apply(create(web));
     await limit(4);
     assert.match(await fill(16), /quota exceeded/);
@@ -406,7 +406,7 @@ function describePools(): void {
     ),
   );
 
-  it('misses a pool whose file is away, and finds it again', async () => {
+  it('reports a pool whose file is gone as missing, and reopens it', async () => {
     const { apply, inside, observe, pool } = open('away');
     await apply(createPool, create(web));
     await inside(web, 'echo kept >letter');
@@ -468,7 +468,7 @@ function describePools(): void {
     assert.equal(run('zfs list -H -r -o name tank'), 'tank\ntank/theirs\n');
   });
 
-  it('tells of what a scrub has found, and of a mirror that lacks a disk', async () => {
+  it('reports the result of a scrub, and a mirror that lacks a disk', async () => {
     run('cd /tmp; truncate -s 128M left right; zpool create -m none pair mirror /tmp/left /tmp/right');
     const { apply, measure } = open('mirror', { source: 'pair', settings: { takeOver: true } });
     await apply(createPool);
@@ -481,7 +481,7 @@ function describePools(): void {
     assert.match(String((await measure()).health?.faults), /^zpool pair is DEGRADED/);
   });
 
-  it('names its disk, of which SMART says that it fails', async () => {
+  it('names a disk that SMART reports as failing', async () => {
     const { apply, measure } = open('worn', { source: wornDisk });
     await apply(createPool);
     const { devices = [] } = (await measure()).health ?? {};

@@ -11,7 +11,7 @@ describe('hostile images', function () {
   });
   after(() => host[Symbol.asyncDispose]());
 
-  it('become a volume with a directory in it, or a refusal', async () => {
+  it('are either refused, or unpacked into a volume with a root directory', async () => {
     const wave = fc.array(archive, { minLength: 1, maxLength: 8, size: 'max' });
     const property = fc.asyncProperty(wave, async (archives) => {
       await Promise.all(archives.map((one) => host.use(one)));

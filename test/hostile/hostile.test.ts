@@ -30,7 +30,7 @@ describe('hostile input', function () {
     await target[Symbol.asyncDispose]();
   });
 
-  it('holds little of bodies that never end', async () => {
+  it('buffers only a bounded amount of request bodies that never end', async () => {
     const grownMegabytes = await holdUnfinishedBodies(target, 150);
     assert(grownMegabytes < 150, `the member has grown by ${grownMegabytes} MB`);
   });
@@ -39,7 +39,7 @@ describe('hostile input', function () {
     what: string,
     createAttack: (target: Target) => Attack<Input> | Promise<Attack<Input>>,
   ): void {
-    it(`stands ${what}`, async () => {
+    it(`withstands ${what}`, async () => {
       sent.inputs += await runAttack(target, await createAttack(target));
     });
   }

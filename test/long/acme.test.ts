@@ -16,7 +16,7 @@ import { applyImage, applyInstances } from '../support/workloads/instances.ts';
 const { signal } = new AbortController();
 const domain = 'api.muster.test';
 
-describe('a certificate from an ACME authority on three members', function () {
+describe('a certificate from an ACME CA on three members', function () {
   this.timeout(240_000);
   this.bail(true); // each goes on where the one before it ended
   let pebble: Pebble;
@@ -51,7 +51,7 @@ describe('a certificate from an ACME authority on three members', function () {
     });
   }
 
-  it('is proven by a member that does not lead, and shown by all', async () => {
+  it('passes the challenge on a follower, and is served by all members', async () => {
     const { other } = await findLeader(cluster());
     await pebble.resolve(domain, cluster().lab.member(other));
     await changeAcme(cluster(), { ...pebble.settings, domains: [domain] });
@@ -59,7 +59,7 @@ describe('a certificate from an ACME authority on three members', function () {
     await waitForNext(await cluster().lab.listMembers());
   });
 
-  it('is renewed before its end, while a watch and a shell stay open and kubeconfigs go on working', async () => {
+  it('is renewed before its end, while a watch and a shell stay open and kubeconfigs continue working', async () => {
     const all = await cluster().lab.listMembers();
     const former = await waitForNext(all);
     const admin = readKubeconfig(path.join(cluster().directory, 'kubeconfig'));

@@ -80,7 +80,7 @@ describe('long: a cluster of LXD becomes one of Muster', function () {
     });
   }
 
-  it('takes the bridge over on all hosts, and goes on without LXD', async () => {
+  it('takes the bridge over on all hosts, and continues without LXD', async () => {
     await on(2).adopt('network lxdbr0');
     for (const number of numbers) await on(number).adopt('confirm --all');
     await held.old?.[Symbol.asyncDispose]();

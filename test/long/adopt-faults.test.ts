@@ -69,7 +69,7 @@ describe('long: adoptions that are not the plain case', function () {
     assert.equal(await inside('two', 'echo runs'), 'runs');
   });
 
-  it('neither starts nor takes again an original that was renamed', async () => {
+  it('neither starts nor adopts again an original that was renamed', async () => {
     await lxc('rename one first');
     for (const verb of ['undo', 'take']) await refused(`${verb} first two`, /was adopted as default\/one/);
     await lxc('rename first one');
@@ -89,7 +89,7 @@ describe('long: adoptions that are not the plain case', function () {
       await lxc(line);
   });
 
-  it('stops nothing for what it could not carry: an id out of range, or an instance that a stop deletes', async () => {
+  it('stops nothing that it cannot adopt: an ID out of range, or an ephemeral instance', async () => {
     await lxc('launch busybox wide');
     await insideOld('wide', 'touch /odd; chown 70000 /odd');
     await refused('take wide', /\/odd belongs to a user or group above 65535/);
@@ -137,14 +137,14 @@ describe('long: adoptions that are not the plain case', function () {
     assert.doesNotMatch(await lxc('config show wide'), /muster|autostart/);
   });
 
-  it('goes on without a size that the pool cannot keep, when it is told to', async () => {
+  it('drops a size that the pool cannot enforce, on request', async () => {
     await lxc('init busybox sized');
     await lxc('config device override sized root size=1GiB');
     await refused('take sized', /pass --no-size/);
     assert.match(await adopt('take sized --no-size'), /sized: adopted/);
   });
 
-  it('takes no name that is in use, and a stopped instance of a project as it is', async () => {
+  it('refuses a name in use, and adopts a stopped instance of a project as stopped', async () => {
     await lxc('project create Shop -c features.profiles=false -c features.images=false');
     await lxc('init busybox till --project Shop -c security.privileged=true');
     await cluster().kubectl(['create', 'namespace', 'shop']);
@@ -165,7 +165,7 @@ describe('long: adoptions that are not the plain case', function () {
     assert.equal(await muster('exec old-till -n shop -- stat -c %u /etc'), '0');
   });
 
-  it('lets nobody but an administrator have a member read a folder', async () => {
+  it('lets no user but an administrator have a member read a directory', async () => {
     const url =
       '/apis/muster.dev/v1alpha1/namespaces/default/instances/wide/fill?pid=1&base=0&pass=last&folder=/etc';
     await cluster().kubectl(['create', 'role', 'all', '--verb=*', '--resource=*.*']);
@@ -179,7 +179,7 @@ describe('long: adoptions that are not the plain case', function () {
     );
   });
 
-  it('takes a block volume that nothing uses, and images', async () => {
+  it('adopts an unused block volume, and images', async () => {
     await lxc('delete --force wide fleeting');
     await lxc('storage volume create default raw --type block size=64MiB');
     await using disk = await open(

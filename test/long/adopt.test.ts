@@ -75,7 +75,7 @@ for (const kind of ['lxd', 'incus'] as const) {
       await insideOld('DB', 'echo late > /data/row');
     });
 
-    it('shows what it would become, other names and losses first, and changes nothing', async () => {
+    it('prints the plan with renames and losses first, and changes nothing', async () => {
       const [head = '', ...documents] = (await adopt('plan')).split('---\n');
       for (const line of [
         'instance/DB -> db',
@@ -89,7 +89,7 @@ for (const kind of ['lxd', 'incus'] as const) {
       assert.deepEqual(await cluster().list(instances), []);
     });
 
-    it('refuses to lose a setting unasked, and what is not there', async () => {
+    it('refuses to drop a setting without consent, and refuses an unknown instance', async () => {
       await refused('take cache', /limits.kernel.nofile[^]*--accept-losses/);
       await refused('take db', /no instance "db"; it has: .*DB/);
       await refused('take DB', /"nesting":true[^]*--grant-host-access/);
@@ -98,7 +98,7 @@ for (const kind of ['lxd', 'incus'] as const) {
       assert.deepEqual(await cluster().list(instances), []);
     });
 
-    it('takes one with its files, settings and addresses, while the others reach it', async () => {
+    it('adopts an instance with its files, settings and addresses, while the others reach it', async () => {
       assert.match(await adopt('take web'), /web: (already )?adopted/);
       await assertSameNic('web');
       assert.equal(await inside('web', listFiles), seen.files);
@@ -112,7 +112,7 @@ for (const kind of ['lxd', 'incus'] as const) {
       assert.match((await old().tryClient('start', 'web')).stderr, /adopted-by-muster/);
     });
 
-    it('gives it back as it was, and keeps what it wrote meanwhile', async () => {
+    it('undoes the adoption, and keeps the data written meanwhile', async () => {
       await inside('web', 'echo ours > /srv/state');
       await adopt('undo web');
       assert.equal((await cluster().get(instances, 'web')).status?.state, 'Stopped');
@@ -123,7 +123,7 @@ for (const kind of ['lxd', 'incus'] as const) {
       assert.notEqual((await usePrompt(cluster).attempt('start web')).code, 0);
     });
 
-    it('takes one on btrfs with its volume, and copies no data', async () => {
+    it('adopts an instance on btrfs with its volume, without copying data', async () => {
       const usedBytes = async (): Promise<number> => {
         await runCommand('sync', ['-f', btrfs()]);
         const { blocks, bfree, bsize } = await statfs(btrfs());
@@ -138,10 +138,10 @@ for (const kind of ['lxd', 'incus'] as const) {
       await assertSameNic('db');
     });
 
-    it('keeps the bridge with the old side while something runs on it', () =>
+    it('leaves the bridge to the old daemon while its instances use it', () =>
       refused(`network ${bridge}`, /cache, web would lose the network/));
 
-    it('takes all the rest, with the last write of each', async () => {
+    it('adopts all remaining instances, each with its last write', async () => {
       // Of the same size and time as what the earlier copy had.
       await adopt('take web --prepare');
       await insideOld(
@@ -159,12 +159,12 @@ for (const kind of ['lxd', 'incus'] as const) {
       assert.match(await adopt('take --all'), /already adopted/);
     });
 
-    it('has shared the data of a block volume too', async () => {
+    it('reflinks the data of a block volume too', async () => {
       const { status } = await cluster().get(storageVolumes, 'raw');
       assert.match(await runCommand('filefrag', ['-v', `${status?.path ?? ''}/root.img`]), /shared/);
     });
 
-    it('has the snapshots as they were', async () => {
+    it('preserves the snapshots', async () => {
       const all = (await cluster().list(snapshots)).map(({ metadata }) => metadata.name.replace(/\d+$/, ''));
       assert.deepEqual(all, ['db.nightly', 'volume-my-data.first', 'web.before-upgrade', 'web.undone-']);
       await muster('restore web before-upgrade');
@@ -201,7 +201,7 @@ for (const kind of ['lxd', 'incus'] as const) {
       );
     });
 
-    it('has no undo after the confirmation, has deleted nothing, and needs the old side no more', async () => {
+    it('refuses an undo after the confirmation, has deleted no original, and runs without the old daemon', async () => {
       await adopt('confirm --all');
       await refused('undo cache', /confirmed/);
       assert.equal(await lxc('list -c nsS -f csv'), 'DB,STOPPED,1\ncache,STOPPED,0\nweb,STOPPED,1');

@@ -82,7 +82,7 @@ describe('long: application containers', function () {
   });
   after(() => registry.close());
 
-  it('says what a private image needs, and fetches it with that', async () => {
+  it('reports that a private image needs credentials, and pulls it with them', async () => {
     await cluster().apply(
       buildImage('web', { source: { remote: 'ours', alias: 'private/web:stable' }, autoUpdate: true }),
     );
@@ -126,7 +126,7 @@ describe('long: application containers', function () {
     );
   });
 
-  it('has its route, its name and those of the others', async () => {
+  it('has a default route, and resolves its own name and those of other instances', async () => {
     assert.match(await inside('follows', 'ip route'), /^default via /m);
     assert.equal(
       await inside('follows', 'cat /etc/hostname; hostname -i'),
@@ -135,7 +135,7 @@ describe('long: application containers', function () {
     assert.equal(await inside('follows', 'wget -qO- http://stays/'), 'one');
   });
 
-  it('cannot change what its member lends it', async () => {
+  it('cannot change the files that its member mounts into it', async () => {
     const attempt =
       'for f in launch busybox; do mount -o remount,bind,rw /dev/.muster/$f; echo >>/dev/.muster/$f || echo no; done';
     assert.equal(await inside('follows', attempt), 'no\nno\n');
@@ -176,7 +176,7 @@ describe('long: application containers', function () {
     assert.match(await logOf('stays'), /left by QUIT/);
   });
 
-  it('is launched in the words of Docker, also on a network over all members', async () => {
+  it("is launched with Docker's flags, also on a network across all members", async () => {
     const hostAccess = [{ instances: ['default/*'], addresses: ['tcp:0.0.0.0:8080'] }];
     await cluster().kubectl([
       'patch',
@@ -196,14 +196,14 @@ describe('long: application containers', function () {
     assert.equal(await inside('own', 'stat -c %u:%g /data'), '7:4\n');
   });
 
-  it('sets up a card that comes while it runs', async () => {
+  it('sets up a NIC that comes while it runs', async () => {
     await muster('config device add own eth1 nic network=musterbr0');
     await eventually('its address', 30_000, async () =>
       assert.match(await inside('own', 'ip -4 addr show dev eth1'), /inet /),
     );
   });
 
-  it('says in its log why it cannot begin', async () => {
+  it('logs why it cannot start', async () => {
     await muster('launch web lost --no-wait -c oci.entrypoint=missing');
     await eventually('the reason', 60_000, async () =>
       assert.match(await logOf('lost'), /starting missing: No such file/),
@@ -211,7 +211,7 @@ describe('long: application containers', function () {
     await muster('delete --force lost');
   });
 
-  it('runs what a Compose file comes to', async () => {
+  it('runs the objects translated from a Compose file', async () => {
     registry.push('library/web:latest', webServer('composed'));
     const moved = JSON.stringify({ spec: { url: `${registry.url}/library` } });
     await cluster().kubectl(['patch', 'imageremote', 'docker', '--type=merge', '-p', moved]);

@@ -64,7 +64,7 @@ describe("long: backups in Ceph's gateway for S3, of a shared pool that gets los
     await ceph?.remove();
   });
 
-  it('says that the bucket is missing', async () => {
+  it('reports that the bucket is missing', async () => {
     await muster('backup', 'create', 'offsite', place, '--keep', '1', '--backup-format', 'full', ...key());
     assert.match((await tryMuster(cluster(), ['backup', 'run', 'offsite'])).stderr, /has no bucket backups/);
     assert.ok(await bucket.createBucket());
@@ -106,7 +106,7 @@ describe("long: backups in Ceph's gateway for S3, of a shared pool that gets los
     assert.deepEqual([code, /403/.test(stderr), stderr.includes('mistaken')], [1, true, false], stderr);
   });
 
-  it('restores it on a new host, into a pool that is made anew', async () => {
+  it('restores it on a new host, into a pool that is recreated', async () => {
     await muster('stop', 'db');
     await restoreOnNewHosts(cluster(), [place, ...key()], 1, async () => {
       // Ceph also succeeds in deleting a pool that is not there.

@@ -6,7 +6,7 @@ import { root } from '../../scripts/root.ts';
 
 const limitMs = 30 * 60_000;
 
-describe('long: a machine that has nothing but Debian with git and npm', function () {
+describe('long: a VM that has nothing but Debian with git and npm', function () {
   this.timeout(limitMs);
 
   for (const suite of ['bookworm', 'trixie']) {

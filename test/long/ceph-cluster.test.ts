@@ -136,7 +136,7 @@ describe('long: three members on a Ceph of three OSDs', function () {
     assert.equal(await listImages(), before);
   });
 
-  it('shuts out a member that hangs and still reaches Ceph, and moves back to it afterwards', async () => {
+  it('fences a member that hangs but still reaches Ceph, and moves back to it afterwards', async () => {
     await untilThreeVote();
     await patch({ spec: { placement: { member: 'n2' } } });
     const volume = (await open().get(storageVolumes, 'data')).status?.path ?? assert.fail();
@@ -155,7 +155,7 @@ describe('long: three members on a Ceph of three OSDs', function () {
     await write('home');
   });
 
-  it('runs it once when two members are told to, and no lease stands between them', async () => {
+  it('runs an instance once when two members try to start it without a lease', async () => {
     await patch({ spec: { healing: 'never', placement: null } });
     const epoch = await eventually('end of the lease', healingWaitMs, async () => {
       const { status } = await open().get(instances, 'web');

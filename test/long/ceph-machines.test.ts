@@ -62,7 +62,7 @@ describe('long: a virtual machine on Ceph', function () {
     assert.equal(await box.sh('stat -c %u:%g /data/answer; cat /data/answer'), '55:66\nto box');
   });
 
-  it('runs on when such a volume is taken away', async () => {
+  it('keeps running when a CephFS volume is detached', async () => {
     const before = await vm.untilReady();
     await vm.patch({ devices: { seen: null } });
     await vm.untilTrue('[ $(ls /sys/bus/virtio/drivers/virtiofs | grep -c virtio) = 1 ]');
@@ -85,7 +85,7 @@ describe('long: a virtual machine on Ceph', function () {
     assert.match(await cluster().kubectl(['get', 'events']), /DiskSevered/);
   });
 
-  it('goes to another member with that disk, and there back to a snapshot that was taken while it ran', async () => {
+  it('moves to another member with its disk, and restores a snapshot there that was taken while it ran', async () => {
     await muster('snapshot vm first');
     await vm.sh('echo after >/root/letter; sync');
     for (const line of ['stop --force vm', 'move vm --target n2', 'restore vm first', 'start vm --no-wait'])
@@ -105,7 +105,7 @@ describe('long: a virtual machine on Ceph', function () {
     assert.deepEqual([(await vm.untilReady()).status?.member, await readBoot()], ['n1', boot]);
   });
 
-  it('goes, and so does its pool', async () => {
+  it('is deleted, and so is its pool', async () => {
     await muster('delete --force vm box');
     await cluster().kubectl(['delete', 'storagevolumes', '--all'], { timeoutMs: 150_000 });
     await cluster().kubectl(['delete', 'pool', 'shared', 'files']);

@@ -64,7 +64,7 @@ describe('long: moves into Ceph and out of it', function () {
     await ceph('osd', 'set-full-ratio', '0.95');
   });
 
-  it('has taken its snapshot along, and left nothing that keeps the pool from going', async () => {
+  it("has moved its snapshot too, and left nothing that blocks the pool's deletion", async () => {
     await muster('restore web early');
     assert.equal(await inside('web', 'cat /note'), 'early');
     await muster('storage delete shared');

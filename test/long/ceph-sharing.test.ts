@@ -36,7 +36,7 @@ describe('long: sharing a Ceph', () => {
     });
     after(() => Promise.all([on('m1'), on('m2')].map((one) => one.apply({ action: 'closePool' }))));
 
-    it('is made although a tool that was lost still watches its draft', async () => {
+    it('is created although a lost rbd process still watches its incomplete image', async () => {
       const other = 'default_other_1';
       const draft = nameDraft(on().pool, other);
       await rbd(`create ${draft} --size 8M`);
@@ -55,7 +55,7 @@ describe('long: sharing a Ceph', () => {
       }
     }).timeout(240_000);
 
-    it('goes to one of two who attach it at once', async () => {
+    it('is attached by only one of two concurrent members', async () => {
       const results = await Promise.allSettled([on('m1').apply(attach), on('m2').apply(attach)]);
       assert.deepEqual(results.map(({ status }) => status).toSorted(), ['fulfilled', 'rejected']);
       const loser = on(results[0].status === 'rejected' ? 'm1' : 'm2');
@@ -120,7 +120,7 @@ describe('long: sharing a Ceph', () => {
       }
     });
 
-    it('gets a name that a killed rename has left half taken', async () => {
+    it('gets a name that an interrupted rename has partly reserved', async () => {
       await run(
         'rados',
         `--pool both --namespace muster-${on().pool.uid} cp rbd_id.${name} rbd_id.default_other_1`,
@@ -160,7 +160,7 @@ describe('long: sharing a Ceph', () => {
       }
     });
 
-    it('does not hang from ever more ancestors when it is restored again and again', async () => {
+    it('keeps its chain of parent images bounded over repeated restores', async () => {
       const infos = [];
       for (const snapshot of ['a', 'b', 'c', 'd']) {
         const steps = (['createSnapshot', 'restoreSnapshot'] as const).map((action) => ({
@@ -183,7 +183,7 @@ describe('long: sharing a Ceph', () => {
       assert.deepEqual(on('m1').test.findLeftovers(), []);
     });
 
-    it('takes no rights outside its OSD pool, also to measure and delete the pool', async () => {
+    it('needs no permissions outside its OSD pool, also to measure and delete the pool', async () => {
       await assert.rejects(
         describePool('other', { ceph: { user: 'both' } })().apply({ action: 'createPool' }),
         /EACCES/,
@@ -228,7 +228,7 @@ describe('long: sharing a Ceph', () => {
       assert.ifError(failure);
     });
 
-    it('gets no size of which the empty tables alone could fill the pool', async () => {
+    it('refuses a size whose file system metadata alone could fill the pool', async () => {
       const sizeBytes = 2 * mib * mib;
       const volume = { ...create.volume, name: 'default_huge_1', sizeBytes };
       for (const step of [{ ...create, volume }, { action: 'limitVolume', name, sizeBytes } as const])
@@ -246,7 +246,7 @@ describe('long: sharing a Ceph', () => {
       assert.doesNotMatch(await run('ceph', 'osd pool ls'), /named|muster/);
     });
 
-    it('stays when somebody else has put something into it', async () => {
+    it('keeps an OSD pool that has foreign data', async () => {
       const own = describePool('theirs')();
       await own.apply({ action: 'createPool' });
       await run('rbd', 'create --size=4M theirs/precious');
@@ -254,7 +254,7 @@ describe('long: sharing a Ceph', () => {
       assert.deepEqual([await run('rbd', 'ls theirs'), (await own.observe()).exists], ['precious', false]);
     });
 
-    it('is taken over only when the pool says so, and stays even if it is empty', async () => {
+    it('is taken over only when the pool reports it, and stays even if it is empty', async () => {
       await run('ceph', 'osd pool create old');
       await assert.rejects(describePool('old')().apply({ action: 'createPool' }), /InUse.*spec.takeOver/);
       const taken = describePool('old', { takeOver: true, ceph: { dataPool: 'theirs' } })();
@@ -264,14 +264,14 @@ describe('long: sharing a Ceph', () => {
       assert.equal(await run('rbd', 'namespace ls old'), '');
     });
 
-    it('stays where Ceph lets none be deleted', async () => {
+    it('keeps the OSD pool if Ceph forbids deleting pools', async () => {
       const own = describePool('kept')();
       await run('ceph', 'config set mon mon_allow_pool_delete false');
       await own.apply({ action: 'createPool' }, { action: 'deletePool' }, { action: 'deletePool' });
       assert.equal(await run('rbd', 'namespace ls kept'), '');
     });
 
-    it('tells what is wrong with Ceph', async () => {
+    it('reports what is wrong with Ceph', async () => {
       const { driver, pool } = describePool('old')();
       const readFaults = async () => (await driver.measure(pool, signal)).health?.faults;
       assert.deepEqual(await readFaults(), []);

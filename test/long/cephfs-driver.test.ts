@@ -30,7 +30,7 @@ describe('long: the driver cephfs', () => {
     });
     after(() => Promise.all([on('m1'), on('m2')].map((one) => one.apply({ action: 'closePool' }))));
 
-    it('leaves alone what the other is making, until its volume is deleted', async () => {
+    it("leaves another member's incomplete volume alone until it is deleted", async () => {
       const other = 'volume_default_other_1';
       await mkdir(join(await on('m1').find(name), '..', '..', `.new-${other}`));
       await on('m2').apply({ action: 'removeLeftovers' });
@@ -39,13 +39,13 @@ describe('long: the driver cephfs', () => {
       assert.equal((await on('m1').observe()).inTransfer, undefined);
     });
 
-    it('refuses a folder that holds something', async () => {
+    it('refuses a directory that holds something', async () => {
       const taken = describePool('taken', { cephfs: { path: `/both/instances/${name}` } })();
       await assert.rejects(taken.apply({ action: 'createPool' }), /not empty/);
       await taken.apply({ action: 'deletePool' });
     });
 
-    it('imports, restores, copies and deletes a folder named .snap as any other', async () => {
+    it('imports, restores, copies and deletes a directory named .snap as any other', async () => {
       const { test } = on();
       const path = join(test.dataDir, 'odd.tar');
       const pack =
@@ -94,7 +94,7 @@ describe('long: the driver cephfs', () => {
       );
     });
 
-    it('takes no rights outside the folder that the pool is in', async () => {
+    it("needs no permissions outside the pool's directory", async () => {
       await mkdir(join(await on().find(name), '../../../../granted'));
       await open().ceph.addUser('narrow', describeCapsInDirectory(testFileSystem, '/granted'));
       const at = (path: string) => describePool('narrow', { cephfs: { user: 'narrow', path } })();
@@ -110,7 +110,7 @@ describe('long: the driver cephfs', () => {
       );
     });
 
-    it('misses the pool when its client has died, and mounts it again', async () => {
+    it('reports the pool as missing when its client has died, and remounts it', async () => {
       for (const client of await findProcessesOf(on('m2').host.places.pools)) {
         await sendSignal(client, 'SIGKILL');
         await waitUntilGone(client, 5_000);

@@ -46,7 +46,7 @@ describe('long: a volume on CephFS', () => {
     assert.equal(await b.sh('stat -c %u:%g /data /data/letter; cat /data/letter'), '0:0\n33:44\nbefore');
   });
 
-  it('has locks that hold across them', async () => {
+  it('enforces file locks across members', async () => {
     const program = join(cluster().directory, 'locker');
     await runCommand('cc', ['-static', '-s', '-x', 'c', '-o', program, '-'], { input: locker });
     await muster(`file push ${program} a/data/locker`);
@@ -61,7 +61,7 @@ describe('long: a volume on CephFS', () => {
     await b.untilTrue('[ "$(/data/locker)" = "got got" ]');
   });
 
-  it('holds no more than its size, and no snapshots of a tenant', async () => {
+  it('enforces its size, and lets no tenant create CephFS snapshots', async () => {
     // Ceph adds up what a directory holds every few seconds.
     const fill =
       'for n in $(seq 30); do dd if=/dev/zero of=/data/large$n bs=4M count=1 conv=fsync 2>&1 || break; sleep 1; done';
@@ -128,7 +128,7 @@ describe('long: a volume on CephFS', () => {
     });
   }
 
-  it('is no place for root disks and block volumes', async () => {
+  it('refuses root disks and block volumes', async () => {
     await cluster().apply(
       buildInstance('c', { devices: { root: { type: 'disk', disk: { path: '/', pool: 'shared' } } } }),
     );
@@ -139,7 +139,7 @@ describe('long: a volume on CephFS', () => {
 
   itUsesTheTrash(cluster, { root: 'local', volume: 'shared' });
 
-  it('goes with its pool', async () => {
+  it('is deleted, and so is its pool', async () => {
     await muster('delete --force a b c');
     await cluster().kubectl(['delete', 'storagevolumes', '--all']);
     await cluster().kubectl(['delete', 'pool', 'shared']);

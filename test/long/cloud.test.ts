@@ -149,7 +149,7 @@ describe('long: a cloud of bare Debian 13 hosts, as its page says', function () 
     assert.match((await n1.try('muster cloud remove n3 --yes')).stderr, /n3 stays: Ceph keeps 3 copies/);
   });
 
-  it('takes a fourth host meanwhile, and the third back', async () => {
+  it('adds a fourth host while the third is down, and then readmits the third', async () => {
     await install(await lab.add(4, cloudHardware));
     await addByPreseed(n4);
     await n3.boot();
@@ -182,7 +182,7 @@ describe('long: a cloud of bare Debian 13 hosts, as its page says', function () 
     assert.match(await ceph('osd stat'), /3 osds: 3 up/);
   });
 
-  it('finds its way out again when the router of the uplink is replaced', async () => {
+  it("regains outside connectivity when the uplink's router is replaced", async () => {
     await runCommand('ip', ['-n', lab.hubNamespace, 'link', 'set', 'br1', 'address', '02:00:00:00:01:fd']);
     await eventually('answer', 150_000, () => run('muster exec web -- ping -c1 -w3 198.51.100.1'));
   });

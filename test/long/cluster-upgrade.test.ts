@@ -99,7 +99,7 @@ describe('long: muster cluster upgrade, on hosts with systemd', function () {
     boots = now;
   });
 
-  it('goes on when run again, also through the reboot of the leader, on which that was typed', async () => {
+  it('resumes when run again, also through a reboot of the leader on which the command runs', async () => {
     await n3.run('rm /etc/rotten');
     assert.notEqual((await n1.try('muster cluster upgrade --yes', { timeoutMs: 600_000 })).code, 0);
     await eventually('its end', 300_000, async () => {

@@ -48,7 +48,7 @@ function itIsAnInstanceLikeAnyOther(cluster: () => TestCluster): void {
     await assertAnswers(cluster(), [ready]);
   });
 
-  it('takes and gives files', async () => {
+  it('pushes and pulls files', async () => {
     await muster('file push - vm/root/word', 'abc');
     await muster('exec vm -- sed -i s/b/-/ /root/word');
     assert.equal(await muster('file pull vm/root/word -'), 'a-c');
@@ -70,7 +70,7 @@ function itIsAnInstanceLikeAnyOther(cluster: () => TestCluster): void {
     );
   });
 
-  it('goes on from a snapshot with its memory', async () => {
+  it('resumes from a stateful snapshot', async () => {
     await sh('echo before | tee /run/word >/root/word');
     await muster('snapshot vm moment --stateful');
     await sh('echo after | tee /run/word >/root/word; sync');
@@ -80,7 +80,7 @@ function itIsAnInstanceLikeAnyOther(cluster: () => TestCluster): void {
   });
 }
 
-describe('long: a Debian machine of our builder, as a split image of LXD, from a manifest', function () {
+describe('long: a Debian VM of our builder, as a split image of LXD, from a manifest', function () {
   this.timeout(longestMs);
   const cluster = useTestCluster({ name: 'vmdeb', subnet: 184, members: 1 });
   const { patch, sh, until } = driveMachine(cluster, 'vm');
@@ -141,7 +141,7 @@ describe('long: a cloud image of Debian, from "muster launch"', function () {
 
   itIsAnInstanceLikeAnyOther(cluster);
 
-  it('has in a snapshot what it had only cached, by qemu-guest-agent, and writes on', async () => {
+  it('flushes cached writes into a snapshot through qemu-guest-agent, and keeps writing', async () => {
     await sh('echo 0 >/proc/sys/vm/dirty_writeback_centisecs; echo cached >/root/late');
     await muster('snapshot', 'vm', 'clean');
     await sh('echo thawed >/root/late; sync');

@@ -39,7 +39,7 @@ describe('long: programs that deploy and wait', function () {
       assert.equal(await stateOf('shop-web'), 'Running');
     });
 
-    it('gives up long before its time is over when a person has to help', async () => {
+    it('fails long before its timeout if an object is stalled', async () => {
       const started = performance.now();
       const { code, stderr } = await helm('upgrade', 'shop', chart, '--set', 'profile=nope', '--wait');
       assert.notEqual(code, 0);

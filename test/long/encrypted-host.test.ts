@@ -111,7 +111,7 @@ describe('long: a host in QEMU with LUKS, Clevis and Tang', function () {
     assert.deepEqual(new Set(found.trim().split('\n')), new Set([control]));
   });
 
-  it('says why it waits without Tang, and starts once Tang is back', async () => {
+  it('reports why it waits without Tang, and starts once Tang is back', async () => {
     tang?.kill();
     await host.powerOn();
     const reason = /\/var\/lib\/muster is locked: the encrypted volume muster is not open.*Tang/;

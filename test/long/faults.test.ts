@@ -70,7 +70,7 @@ describe('long: a fault is told, leaves nothing half-made, and passes with its c
     renameSync(at(member, 'import', file), at(member, 'import', 'default', file));
   };
 
-  it('full disk', async () => {
+  it('reports a full disk', async () => {
     const disk = path.join(open().directory, 'small');
     await using _disk = { [Symbol.asyncDispose]: await mountSmallDisk(disk, 32) };
     await runCommand('chmod', ['711', disk]);
@@ -87,7 +87,7 @@ describe('long: a fault is told, leaves nothing half-made, and passes with its c
     await open().kubectl(['delete', 'instance/big', 'storagepool/small']);
   });
 
-  it('missing tool', async () => {
+  it('reports a missing tool', async () => {
     const { pid } = await open().pidOf(open().lab.member(2));
     const there = (...command: readonly string[]) =>
       runCommand('nsenter', ['-t', `${pid}`, '-m', ...command]);
@@ -107,7 +107,7 @@ describe('long: a fault is told, leaves nothing half-made, and passes with its c
     await open().kubectl(['delete', 'storagepool/fast']);
   });
 
-  it('name clash', async () => {
+  it('reports a name clash', async () => {
     const run = async (line: string) => (await open().onHost(open().lab.member(1), line.split(' '))).stdout;
     await run('ip link add office type bridge');
     const before = await run('ip address show office');
@@ -119,7 +119,7 @@ describe('long: a fault is told, leaves nothing half-made, and passes with its c
     await untilReady(networks, 'office');
   });
 
-  it('bad image', async () => {
+  it('reports a bad image', async () => {
     const before = readdirSync(at(1, 'images'));
     offer(1, 'bad.tar.xz', varyImage(0).subarray(0, 100));
     await open().apply(buildImage('bad', { source: { file: 'bad.tar.xz', member: 'n1' } }));
@@ -132,7 +132,7 @@ describe('long: a fault is told, leaves nothing half-made, and passes with its c
     await untilReady(instances, 'patient');
   });
 
-  it('wrong digest', async () => {
+  it('reports a wrong digest', async () => {
     const before = readdirSync(at(1, 'images'));
     const digest = `sha256:${createHash('sha256').update(varyImage(2)).digest('hex')}`;
     offer(1, 'pinned.tar.xz', varyImage(3));
@@ -143,7 +143,7 @@ describe('long: a fault is told, leaves nothing half-made, and passes with its c
     await untilReady(images, 'pinned');
   });
 
-  it('duplicate address', async () => {
+  it('reports a duplicate address', async () => {
     const gateway = (await open().get(networks, 'musterbr0')).status?.ipv4Address ?? '';
     const lent = (await open().list(instances)).flatMap(({ status }) => status?.addresses ?? []);
     const ipv4Address = ['7', '8']
@@ -160,7 +160,7 @@ describe('long: a fault is told, leaves nothing half-made, and passes with its c
     assert.equal(addressOf(await open().get(instances, 'second')), ipv4Address);
   });
 
-  it('broken pool', async () => {
+  it('reports a broken pool', async () => {
     const source = at(1, 'pools', 'local');
     {
       await using _cover = { [Symbol.asyncDispose]: await mountSmallDisk(source, 32) };
@@ -173,7 +173,7 @@ describe('long: a fault is told, leaves nothing half-made, and passes with its c
     await untilReady(instances, 'homeless');
   });
 
-  it('lost peer', async () => {
+  it('reports a lost peer', async () => {
     const holder = open().lab.member(2);
     const before = readdirSync(at(1, 'images'));
     await open().kubectl([

@@ -86,7 +86,7 @@ describe('long: a Git repository of 200 objects on three members', function () {
     console.log(`      ${what}: ${((performance.now() - started) / 1_000).toFixed(1)} s`);
   }
 
-  it('applies them', async () => {
+  it("applies the repository's manifests", async () => {
     const flags = [
       '--service-account',
       'git',
@@ -105,7 +105,7 @@ describe('long: a Git repository of 200 objects on three members', function () {
     await waitUntilReady(cluster(), running);
   });
 
-  it('says that a repository stays which does not work, and does not repeat what is past', async () => {
+  it('warns that a failing repository is kept, and does not repeat past errors', async () => {
     await assert.rejects(
       git('add', 'typo', repository.url, '--service-account', 'gti'),
       /"gti" does not exist\n.*git remove typo/,
@@ -180,7 +180,7 @@ describe('long: a Git repository of 200 objects on three members', function () {
     assert.deepEqual(await readVersions(kinds), before);
   });
 
-  it('reports drift in the words of "muster git diff"', async () => {
+  it('reports drift in "muster git diff"', async () => {
     const setDrift = (drift: string) =>
       cluster().kubectl([
         'patch',
@@ -201,7 +201,7 @@ describe('long: a Git repository of 200 objects on three members', function () {
     await waitForValue('c8', '1');
   });
 
-  it('runs on and heals when the repository is gone, and the leader too', async () => {
+  it('keeps correcting drift when the repository and the leader are gone', async () => {
     await server[Symbol.asyncDispose]();
     await assert.rejects(git('sync', 'fleet'), /stays applied/);
     const [containers, before] = [await readAllContainers(), await readVersions([profiles])];

@@ -54,7 +54,7 @@ describe('long: healing', function () {
     assert.deepEqual([runsOf(open(), 'tied').length, runsOf(open(), 'bystander').length], [3, 1]);
   });
 
-  it('takes neither a restart nor a planned stop for a failure, until a person says that the host is off', async () => {
+  it('treats neither a restart nor a planned stop as a failure, until a user confirms that the host is off', async () => {
     await launchHealable(open(), 'calm', 'n3');
     await assert.rejects(runMuster(open(), ['cluster', 'fenced', 'n3', '--yes']), /is online/);
     await open().kill(third());

@@ -44,7 +44,7 @@ describe('long: a hostile tenant with virtual machines', function () {
 
   before(() => muster('launch guest vm --vm --target n1 -c limits.memory=256MiB'));
 
-  it('frees none of its quota by lowering the memory of a machine that keeps it', async () => {
+  it('frees none of its quota by lowering the memory of a VM that keeps it', async () => {
     await cluster().kubectl(['create', 'quota', 'team', '--hard=memory=256Mi']);
     await vm.patch({ resources: { memory: '64MiB' } });
     await vm.untilTold(/takes effect at the next start: memory/);
@@ -71,7 +71,7 @@ echo 'architecture: x86_64' >metadata.yaml; tar -cf pipes.tar metadata.yaml root
     await muster('delete pipes --force');
   });
 
-  it('does not choose by a link what a pulled folder is called', async () => {
+  it('cannot choose the name of a pulled directory through a symlink', async () => {
     const name = 'ä'.repeat(99);
     await vm.sh(`mkdir /root/.ssh; echo mine >/root/.ssh/${name}; ln -s /root/.ssh /logs`);
     await muster(`file pull -r -p vm/logs ${fileOf('linked')}`);
@@ -88,20 +88,20 @@ echo 'architecture: x86_64' >metadata.yaml; tar -cf pipes.tar metadata.yaml root
       await eventually('its answer', 60_000, askWho);
     });
 
-    it('writes nothing beside the folder that somebody pulls', async () => {
+    it('writes nothing beside the directory that a user pulls', async () => {
       await mkdir(fileOf('home'));
       const said = await muster(`file pull -r vm/var/log ${fileOf('home')}`).catch(String);
       assert.deepEqual(await readdir(fileOf('home')), []);
       assert.match(said, /has .profile, which was not requested/);
     });
 
-    it('spoils only the request that it answers with impossible files', async () => {
+    it('fails only the request that it answers with invalid files', async () => {
       for (const line of ['pull vm/negative -', 'pull vm/vast -', 'list vm/nonsense'])
         await assert.rejects(muster(`file ${line}`));
       await askWho();
     });
 
-    it('takes little of musterd by a flood', async () => {
+    it("uses few of musterd's resources with a flood", async () => {
       const { pid } = await cluster().pidOf(cluster().lab.member(1));
       const readCpuMs = async () =>
         Number.parseInt(await readFile(`/proc/${pid}/schedstat`, 'utf8'), 10) / 1e6;

@@ -29,7 +29,7 @@ const plain: Network['spec'] = {
 /** Nobody has allowed it this one, so that nothing of its spec is carried out. */
 const forbidden = { type: 'disk', disk: { path: '/x', source: '/etc' } };
 
-describe('long: a tenant that holds on to its cards', function () {
+describe('long: a tenant that holds on to its NICs', function () {
   this.timeout(clusterTimeoutMs);
   const cluster = useTestCluster({ name: 'hostile', subnet: 233, members: 2, prepare: applyImage });
   const nic = { network: 'fabric' };
@@ -93,7 +93,7 @@ describe('long: a tenant that holds on to its cards', function () {
     assert.equal(events, '1');
   });
 
-  it('keeps its card and address while a profile is missing, but no longer than the network lets it', async () => {
+  it('keeps its NIC and address while a profile is missing, but no longer than the network lets it', async () => {
     const metadata = { name: 'wired', namespace };
     const spec = { devices: { eth0: { type: 'nic', nic } } };
     await cluster().apply({ apiVersion: musterApiVersion, kind: 'Profile', metadata, spec });

@@ -120,7 +120,7 @@ describe('long: hosts from MAAS', function () {
     }
   });
 
-  it('goes on after it was killed, here with a bundle', async () => {
+  it('continues after it was killed, here with a bundle', async () => {
     const line = `host create m4 --from maas --zone east --bundle ${bundle}`;
     const before = maas.changes.length;
     const cut = spawn(program, [...first, ...line.split(' ')], { env, stdio: 'ignore' });

@@ -26,7 +26,7 @@ describe('long: hosts that are virtual machines', function () {
     await runMuster(cluster(), ['image', 'import', '--vm', '--alias=debian', image]);
   });
 
-  it('are explained by the end of the log of cloud-init, else by their console', async () => {
+  it("report their failure with the end of cloud-init's log, or else of the console", async () => {
     await applyImage(cluster());
     await runMuster(cluster(), ['launch', 'busybox', 'failed']);
     const read = () =>

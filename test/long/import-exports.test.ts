@@ -74,7 +74,7 @@ describe('long: what LXD and Incus export', function () {
         assert.equal(await readFile(path.join(await findRoot(name), 'note'), 'utf8'), 'first\n');
       };
 
-      it('says what it would make, and what has no counterpart', () =>
+      it('prints what it would create, and the settings that have no counterpart', () =>
         leavesNothing(async (env) => {
           const { stdout, stderr } = await attempt('import ~/web.tar --dry-run', '', env);
           assert.match(stdout, /kind: Instance\nmetadata:\n {2}name: web\n.*memory: 200Mi.*pool: local/s);

@@ -87,7 +87,7 @@ describe('long: importing dumps, root file systems and disks', function () {
       ['vhdx', 'qemu-img convert -O vhdx small.raw disk'],
       ['vdi', 'qemu-img convert -O vdi small.raw disk'],
     ] as const) {
-      it(`makes a machine of ${format}`, async () => {
+      it(`makes a VM of ${format}`, async () => {
         await sh(`rm -f disk; ${make}`);
         await muster('import ~/disk');
         const disk = path.join(await findRoot('disk', 'local'), 'root.img');
@@ -97,7 +97,7 @@ describe('long: importing dumps, root file systems and disks', function () {
       });
     }
 
-    it('follows no disk to another file', async () => {
+    it('refuses a disk that refers to another file', async () => {
       await sh(`qemu-img create -q -f qcow2 -F raw -b "$PWD/small.raw" backed.qcow2
         qemu-img convert -O vmdk small.raw base.vmdk; qemu-img create -q -f vmdk -F vmdk -b "$PWD/base.vmdk" backed.vmdk
         qemu-img convert -O vmdk -o subformat=twoGbMaxExtentSparse small.raw split.vmdk
@@ -108,7 +108,7 @@ describe('long: importing dumps, root file systems and disks', function () {
       await fails('import ~/split-s001.vmdk', /everything that was created has been removed/);
     });
 
-    it('boots the export of a machine with an index of version 2, and goes back to its snapshot', async () => {
+    it('boots the export of a VM with an index of version 2, and restores its snapshot', async () => {
       const root = { type: 'disk', path: '/', pool: 'default', size: '1GiB' };
       const instance = {
         architecture: 'x86_64',

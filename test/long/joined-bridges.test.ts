@@ -56,7 +56,7 @@ describe('long: bridges that span the members', function () {
     });
   });
 
-  it('keep an open connection to a machine that moves live', async () => {
+  it('keep an open connection to a VM that moves live', async () => {
     await applyNetwork(cluster(), 'fabric', { type: 'bridge', bridge: { mode: 'vxlan' } });
     await assertConnectionSurvivesMove(cluster(), 'fabric');
   });

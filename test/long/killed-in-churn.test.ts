@@ -124,7 +124,7 @@ describe(`long: musterd killed ${kills} times during a churn (MUSTER_TEST_SEED=$
     empty = await readHostState(member());
   });
 
-  it('runs exactly the wished instances, and has restarted none needlessly', async () => {
+  it('runs exactly the requested instances, and has restarted none needlessly', async () => {
     const choices = createRandom(seed).fork('changes');
     const moments = createRandom(seed).fork('kills');
     const change = async (): Promise<void> => {

@@ -39,7 +39,7 @@ describe('long: kubectl in an instance on another member', function () {
     }
   });
 
-  it('holds up nobody but its own program for a client that does not read', async () => {
+  it('blocks only its own program if a client does not read', async () => {
     const child = spawn(kubectlPath, ['exec', 'far', '--', 'yes'], { env: cluster().kubectlEnv });
     const readWritten = (): Promise<string> => inside('far', 'grep wchar /proc/$(pidof yes)/io');
     try {
@@ -55,7 +55,7 @@ describe('long: kubectl in an instance on another member', function () {
     }
   });
 
-  it('copies 1 GB both ways, of which no member holds much', async () => {
+  it('copies 1 GB both ways with bounded memory on each member', async () => {
     const sizeBytes = 1e9;
     const readPeakBytes = async (number: number): Promise<number> => {
       const { pid } = await cluster().pidOf(cluster().lab.member(number));

@@ -24,7 +24,7 @@ describe('long: kubectl of every year', function () {
   });
 
   for (const minor of minors) {
-    it(`1.${minor}`, () =>
+    it(`works with kubectl 1.${minor}`, () =>
       useEveryCommand(
         createKubectl(directory, server.url, server.adminTls, `kubectl-1.${minor}`),
         `k-${minor}`,

@@ -119,7 +119,7 @@ describe('long: a virtual machine moves live to a linked cluster', function () {
     assert.match(stderr, /is not moving live to system:link:b/);
   });
 
-  it('goes on at the source when it is called off over a cut link', async () => {
+  it('keeps running at the source if the move is cancelled while the link is down', async () => {
     const { a } = open();
     await vm.patch({ migration: { bandwidth: '10Mbit' } });
     await move('vm', 'b:', '--no-wait');
@@ -134,7 +134,7 @@ describe('long: a virtual machine moves live to a linked cluster', function () {
     await assertRunsIn(a);
   });
 
-  it('and when its musterd is killed on the way', async () => {
+  it('keeps running at the source if its musterd is killed during the move', async () => {
     const { a } = open();
     await move('vm', 'b:', '--no-wait');
     await untilReceiving();
@@ -143,7 +143,7 @@ describe('long: a virtual machine moves live to a linked cluster', function () {
     await assertRunsIn(a);
   });
 
-  it('and when all of it has arrived, but it is not let go: its twin never runs', async () => {
+  it('keeps running at the source if it was sent but not released, and never runs at the target', async () => {
     const { a, b } = open();
     await vm.patch({ migration: { bandwidth: '100Mbit' } });
     const refused = assert.rejects(move('vm', 'b:'), /here.*requires spec.liveMoves/);
@@ -155,7 +155,7 @@ describe('long: a virtual machine moves live to a linked cluster', function () {
     await allow(a, 'b');
   });
 
-  it('and when the pause is longer than it allows', async () => {
+  it('keeps running at the source if the pause exceeds its limit', async () => {
     const { a, b } = open();
     await vm.patch({ migration: { bandwidth: null, maxPauseMilliseconds: 200 } });
     await assert.rejects(move('vm', 'b:'), /migration.maxPauseMilliseconds/);

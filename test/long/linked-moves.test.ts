@@ -83,7 +83,7 @@ describe('long: copies and moves between linked clusters', function () {
     await eventually('no trace', 20_000, async () => assert.deepEqual(await findTraces(b, 'web'), []));
   });
 
-  it('counts against the quota there', async () => {
+  it("counts against the target cluster's quota", async () => {
     const { a, b } = open();
     await Promise.all([letIn(a, 'b'), letIn(b, 'a')]);
     await b.kubectl(['create', 'quota', 'none', '--hard=count/instances.muster.dev=0']);
@@ -92,7 +92,7 @@ describe('long: copies and moves between linked clusters', function () {
     await b.kubectl(['delete', 'quota', 'none']);
   });
 
-  it('says what is missing there before anything stops, and is called off', async () => {
+  it('reports what the target lacks before anything stops, and can be cancelled', async () => {
     const { a, b } = open();
     await begin(a, 'stuck', { to: 'b', mode: 'Move' });
     await until(a, 'stuck', /storage pool \\"fast\\" does not exist/);

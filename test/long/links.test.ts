@@ -69,7 +69,7 @@ describe('links between two clusters of three members', function () {
     assert.equal(await a.kubectl([...server, 'exec', 'web', '--', 'echo', 'hello']), 'hello\n');
   });
 
-  it('leaves nothing of a token that was tampered with, which is still good as it was', async () => {
+  it('leaves nothing after a tampered token, and still accepts the original', async () => {
     const { a, b } = both();
     const token = (await muster(b, 'cluster link create second --auth-group site-a')).trim();
     const [program, ...first] = musterProgram();
@@ -104,7 +104,7 @@ describe('links between two clusters of three members', function () {
     await kept.ended;
   });
 
-  it('goes around a member that is off', async () => {
+  it('uses another member of the linked cluster if one is down', async () => {
     const { a, b } = both();
     await b.kill(b.lab.member(1));
     await waitForStates(a, 'b', 'Unreachable Active Active');

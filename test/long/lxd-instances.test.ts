@@ -73,7 +73,7 @@ describe('long: what LXD tests of instances', function () {
     await muster('profile delete two');
   });
 
-  it('gives and takes the devices of a profile while it runs', async () => {
+  it("adds and removes a profile's devices while the instance runs", async () => {
     await muster('profile create extra');
     await muster('profile add web extra');
     await muster('profile device add extra scratch disk source=tmpfs: path=/scratch size=1MiB');
@@ -111,7 +111,7 @@ describe('long: what LXD tests of instances', function () {
     assert.equal(await muster('profile show noted'), 'description: by hand');
   });
 
-  it('does not start what is protected from it', async () => {
+  it('does not start an instance with protectedFromStart', async () => {
     await refused('launch busybox kept -c security.protection.start=true', /protect/i);
     await muster('config unset kept security.protection.start');
     await waitUntilReady(cluster(), ['kept']);
@@ -206,7 +206,7 @@ describe('long: what LXD tests of instances', function () {
     });
   });
 
-  it('takes snapshots by the clock', () =>
+  it('takes scheduled snapshots', () =>
     eventually('a snapshot', 150_000, async () => {
       const all = await cluster().list(snapshots);
       assert.ok(all.some(({ spec, status }) => spec.of.name === 'timed' && status?.takenAt !== undefined));

@@ -50,7 +50,7 @@ describe('long: what LXD tests of storage', function () {
     }
   });
 
-  it('takes a folder with lost+found, and none with anything else', async () => {
+  it('takes a directory with lost+found, and none with anything else', async () => {
     await mkdir(at('disk', 'lost+found'), { recursive: true });
     await mkdir(at('used', 'letters'), { recursive: true });
     await muster('storage create disk dir source=~/disk --target n1');
@@ -109,7 +109,7 @@ describe('long: what LXD tests of storage', function () {
     assert(bytes.equals(await readFile(await findFile('cd2'))));
   });
 
-  it('gives an ISO volume no size, and to no container', async () => {
+  it('refuses a size for an ISO volume, and its use in a container', async () => {
     await refused('volume set local cd size=1GiB', /has no size/);
     await patch('instance/web', { devices: { cd: { type: 'disk', disk: { path: '/mnt', volume: 'cd' } } } });
     await untilTold('Prepared', 'WrongContentType');

@@ -20,7 +20,7 @@ mformat -C -i cd/efi.img -T 49152 -h 64 -s 32 ::; mcopy -s -i cd/efi.img boot/* 
 echo pressed >cd/word
 genisoimage -quiet -r -e efi.img -no-emul-boot -o setup.iso cd`;
 
-describe('long: disks, folders and ports of virtual machines', function () {
+describe('long: disks, directories and ports of virtual machines', function () {
   this.timeout(2 * bootMs);
   const cluster = useTestCluster({ name: 'vmdisk', subnet: 104, members: 2, prepare: importMachineImage });
   const muster = (line: string) => runMuster(cluster(), line.split(' '));
@@ -142,7 +142,7 @@ describe('long: disks, folders and ports of virtual machines', function () {
     await vm.untilTrue('[ ! -e /dev/sdc -a ! -e /dev/sr2 ]');
   });
 
-  it('follows no link in place of a disk or on the way to a folder', async () => {
+  it('follows no link in place of a disk or on the way to a directory', async () => {
     const disk = `${await directoryOf('copy')}/root.img`;
     await rm(disk);
     await symlink(fileOf('granted/open/secret'), disk);
@@ -157,7 +157,7 @@ describe('long: disks, folders and ports of virtual machines', function () {
     await vm.patch({ devices: { thief: null } });
   });
 
-  it('gets a folder of its member as nobody, cannot make it writable, and loses it', async () => {
+  it('mounts a host directory as the user nobody, keeps it read-only, and detaches it', async () => {
     const before = await listProcesses();
     await share('open', { source: fileOf('granted/open'), readOnly: true });
     await vm.untilTrue('grep public /open/word');
@@ -184,7 +184,7 @@ describe('long: disks, folders and ports of virtual machines', function () {
     await vm.untilTrue('! grep /nest /proc/mounts');
   });
 
-  it('loses a folder that it does not let go of, and can have it back', async () => {
+  it('detaches a directory that the guest has not released, and can attach it again', async () => {
     await share('held', { source: fileOf('granted/open') });
     await vm.untilTrue('grep public /held/word');
     await vm.patch({ frozen: true, devices: { held: null } });
@@ -224,7 +224,7 @@ describe('long: disks, folders and ports of virtual machines', function () {
     });
   });
 
-  it('refuses to keep its memory, names the devices, and runs on', async () => {
+  it('refuses a stateful stop, names the devices, and keeps running', async () => {
     const pid = await readPid();
     await vm.patch({ running: false, statefulStop: true });
     await vm.untilTold(/the disk data.* cannot be saved with its memory/);
@@ -248,7 +248,7 @@ describe('long: disks, folders and ports of virtual machines', function () {
     assert.deepEqual(await listProcesses(), before);
   });
 
-  it('mounts a folder that came later again after a reboot of its own', async () => {
+  it('mounts a directory that came later again after a reboot of its own', async () => {
     await share('late', { source: fileOf('granted/open') });
     await vm.untilTrue('grep public /late/word');
     await vm.sh('touch /run/old; reboot').catch(() => undefined); // the agent may end before it answers
@@ -264,7 +264,7 @@ describe('long: disks, folders and ports of virtual machines', function () {
     assert.equal(await vm.sh('ls /sys/class/scsi_disk; cat /srv/word'), '0:0:0:0\n0:0:1:1\nshared');
   });
 
-  it('lets a second machine write to a block volume only when it is shared', async () => {
+  it('lets a second VM write to a block volume only when it is shared', async () => {
     await muster(
       'launch blank --empty --vm --no-wait -c limits.memory=256MiB -d root,size=1GiB -d data,type=disk,volume=data -d cd,type=disk,volume=setup',
     );
@@ -277,7 +277,7 @@ describe('long: disks, folders and ports of virtual machines', function () {
     await blank.until('runs', ({ state }) => state === 'Running');
   });
 
-  it('boots an empty machine from an ISO image', async () => {
+  it('boots an empty VM from an ISO image', async () => {
     await untilLogs('blank', /installer sees \d+ 0 1048576 sda/);
   });
 
@@ -287,7 +287,7 @@ describe('long: disks, folders and ports of virtual machines', function () {
     await untilLogs('blank', /starting Boot.*Sata\(0x0[^]*installer sees/);
   });
 
-  it('refuses to move live with a folder of its member', async () => {
+  it('refuses to move live with a directory of its member', async () => {
     const open = { type: 'disk', disk: { path: '/open', source: fileOf('granted/open') } };
     await blank.patch({ migration: { stateful: true }, devices: { cd: null, data: null, open } });
     await eventually('the disks have gone', bootMs, async () => {
@@ -324,7 +324,7 @@ describe('long: disks, folders and ports of virtual machines', function () {
     await vm.until('runs', ({ state }) => state === 'Running');
   });
 
-  it('is deleted with all its devices, also if it would keep its memory', async () => {
+  it('is deleted with all its devices, also if its stops are stateful', async () => {
     await vm.patch({ statefulStop: true });
     await muster('delete vm --force');
     const member = cluster().lab.member(2);

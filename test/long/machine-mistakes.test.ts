@@ -21,12 +21,12 @@ describe('long: mistakes with a virtual machine at the command line', function (
     assert.match(listed, /^guest .* virtual-machine /m);
   });
 
-  it('makes no machine of the image of a container', async () => {
+  it('makes no VM of the image of a container', async () => {
     await assert.rejects(muster('launch busybox vm --vm'), /is for containers; omit --vm/);
     assert.equal(await muster('list -f csv'), '');
   });
 
-  it('does not wait for a machine whose root disk is smaller than its image', async () => {
+  it('does not wait for a VM whose root disk is smaller than its image', async () => {
     await assert.rejects(
       muster('launch guest small --vm -c limits.memory=256MiB -d root,size=1MiB'),
       /set at least that size; it continues once that is fixed/,
@@ -34,7 +34,7 @@ describe('long: mistakes with a virtual machine at the command line', function (
     await muster('delete small --force');
   });
 
-  it('refuses to keep the memory of a container', async () => {
+  it('refuses a stateful stop of a container', async () => {
     await muster('launch busybox web');
     await assert.rejects(muster('snapshot web --stateful'), /web is a container/);
     const spec = { of: { kind: 'Instance', name: 'web' }, stateful: true };
@@ -53,7 +53,7 @@ describe('long: mistakes with a virtual machine at the command line', function (
     assert.equal(await sh('ls /dev/sda'), '/dev/sda');
   });
 
-  it('shows which snapshot has memory, and orders none of a stopped machine', async () => {
+  it('shows which snapshot is stateful, and refuses one of a stopped VM', async () => {
     await muster('snapshot vm awake --stateful');
     await muster('stop vm --stateful');
     await assert.rejects(muster('snapshot vm asleep --stateful'), /vm is not running/);
@@ -63,7 +63,7 @@ describe('long: mistakes with a virtual machine at the command line', function (
     );
   });
 
-  it('has a way out when the saved memory no longer fits', async () => {
+  it('can still be started when the saved memory no longer fits', async () => {
     await muster('config set vm limits.memory=384MiB');
     await muster('start vm --no-wait');
     await untilTold(/muster start --force/);

@@ -41,7 +41,7 @@ describe('long: live moves between btrfs pools', function () {
     assert.deepEqual(runningOn(cluster(), 'vm'), [member]);
   }
 
-  it('show in kubectl get -w during an evacuation, and keep the snapshots and the processor that it booted with', async () => {
+  it('show in kubectl get -w during an evacuation, and keep the snapshots and the CPU that it booted with', async () => {
     const { source, target } = await findSides();
     await runMuster(cluster(), ['snapshot', 'vm', 'before']);
     await merge('cluster/cluster', { cpuBaselines: null });
@@ -79,7 +79,7 @@ describe('long: live moves between btrfs pools', function () {
   });
 
   for (const moment of moments) {
-    it(`leave it on one side when the path between the two is cut in ${moment.name}`, async () => {
+    it(`leave the VM on exactly one member if the network is cut in ${moment.name}`, async () => {
       const { source, target } = await findSides();
       const route = (verb: string) =>
         Promise.all(
@@ -106,7 +106,7 @@ describe('long: live moves between btrfs pools', function () {
     });
 
     for (const victim of ['source', 'target'] as const) {
-      it(`leave it on one side when the ${victim} is killed in ${moment.name}`, async () => {
+      it(`leave the VM on exactly one member if the ${victim} is killed in ${moment.name}`, async () => {
         const sides = await findSides();
         await moveUntil(sides.target, moment);
         await cluster().kill(sides[victim]);

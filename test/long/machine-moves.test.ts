@@ -54,7 +54,7 @@ describe('long: a virtual machine keeps its memory', function () {
     );
   });
 
-  it('over a stateful stop, and waits rather than lose it', async () => {
+  it('keeps its memory over a stateful stop, and waits rather than lose it', async () => {
     await muster('stop vm --stateful');
     await patch({ running: true, resources: { cpus: 1 } });
     await untilTold(/differ from those that it ran with/);
@@ -63,7 +63,7 @@ describe('long: a virtual machine keeps its memory', function () {
     await patch({ statefulStop: null });
   });
 
-  it('in a snapshot', async () => {
+  it('keeps its memory in a snapshot', async () => {
     await sh('echo before >/run/word');
     await muster('snapshot vm moment --stateful');
     await sh('echo after >/run/word');
@@ -97,7 +97,7 @@ describe('long: a virtual machine keeps its memory', function () {
   }
 
   for (const victim of ['nobody', 'source', 'target'] as const) {
-    it(`when a move is called off, and ${victim} was killed in the middle of it`, async () => {
+    it(`keeps its memory if a move is cancelled after ${victim} was killed`, async () => {
       const members = await findMembers();
       await patch({ placement: { member: members.target.name } });
       await until(
@@ -115,7 +115,7 @@ describe('long: a virtual machine keeps its memory', function () {
     });
   }
 
-  it('with the processor that it had, while no machine boots with one that its member lacks', async () => {
+  it('keeps its CPU model, while no VM boots with one that its member lacks', async () => {
     await muster('stop vm --stateful');
     const spec = { cpuBaselines: [{ model: 'KnightsMill' }] };
     await cluster().kubectl(['patch', 'cluster/cluster', '--type=merge', '-p', JSON.stringify({ spec })]);

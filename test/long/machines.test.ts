@@ -86,7 +86,7 @@ describe('long: virtual machines, booted again and again', function () {
     assert.equal(await vm.sh('cat /root/word'), 'kept');
   });
 
-  it('lets nobody wait for ever for an agent that hangs', async () => {
+  it('times out on a guest agent that hangs', async () => {
     await vm.sh(
       "setsid sh -c 'sleep 5; kill -STOP $(pidof agent); echo hangs >/dev/console' </dev/null >/dev/null 2>&1 & sleep 0.3",
     );

@@ -53,7 +53,7 @@ describe('long: evacuation, restore and rebalancing', function () {
     await patch('cluster cluster', { rebalancing: null });
   });
 
-  it('takes the mode from a profile, and from --action before all', async () => {
+  it('takes the evacuation mode from a profile, unless --action overrides it', async () => {
     await muster('profile create stays cluster.evacuate=stop');
     await launch(1, { profiles: ['default', 'stays'] });
     await muster('cluster evacuate n3 -y');
@@ -84,7 +84,7 @@ describe('long: evacuation, restore and rebalancing', function () {
     assert.match(await readPlaces(), /^n[12],stopped on n[12]$/);
   });
 
-  it('remembers the first home through a skipped restore and a second evacuation', async () => {
+  it("remembers an instance's original member through a skipped restore and a second evacuation", async () => {
     await launch(1);
     await muster('cluster evacuate n3 -y');
     const refuge = await readPlaces();
@@ -130,7 +130,7 @@ describe('long: evacuation, restore and rebalancing', function () {
     assert.equal(await readPlaces(), 'n3,n3,n3');
   });
 
-  it('turns back when it is restored in the middle', async () => {
+  it('moves the instances back if the member is restored during its evacuation', async () => {
     await launch(3);
     await patch('member n3', { evacuated: true });
     await eventually('a move', patienceMs, async () =>

@@ -128,7 +128,7 @@ describe('long: moves that are disturbed', function () {
         ...(pool === 'fast' ? ['Stopping', 'Copied', 'Starting'] : []),
       ]) {
         for (const victim of ['source', 'target', 'leader'] as const) {
-          it(`ends when the ${victim} is killed in ${phase}`, async () => {
+          it(`completes the move if the ${victim} is killed in ${phase}`, async () => {
             await using move = await begin();
             await move.reach(phase);
             await cluster().kill(move[victim]);
@@ -158,7 +158,7 @@ describe('long: moves that are disturbed', function () {
         });
       }
 
-      it('runs again at the source while the target stays away, and takes along what happens meanwhile', async () => {
+      it('restarts at the source while the target is down, and later transfers the writes made meanwhile', async () => {
         await using move = await begin();
         await move.reach('Stopping');
         await cluster().kill(move.target);

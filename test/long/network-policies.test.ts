@@ -179,7 +179,7 @@ describe('long: ACLs and forwards in a cluster of three', function () {
       );
     });
 
-    it('follows labels', async () => {
+    it('updates the rules when labels change', async () => {
       await cluster().kubectl(['label', 'instance', 'cache', '-n', 'shop', 'app=old', '--overwrite']);
       await until('cache', cast.db.ipv4, 5432, /rejected/);
       await cluster().kubectl(['label', 'instance', 'cache', '-n', 'shop', 'app=db', '--overwrite']);
@@ -188,7 +188,7 @@ describe('long: ACLs and forwards in a cluster of three', function () {
       await until('web', cast.cache.ipv4, 80, /^cache/);
     });
 
-    it('says what is missing', async () => {
+    it('reports a missing reference', async () => {
       await muster('network address-set delete office -n shop');
       await untilSays(networkACLs, 'shop/db', 'Ready', /address set office is missing/);
       await cluster().apply(buildPlayer('web', ['nope']));
@@ -279,7 +279,7 @@ describe('long: ACLs and forwards in a cluster of three', function () {
       );
     });
 
-    it('keeps all while musterd is down, and after its start', async () => {
+    it('keeps all rules while musterd is down, and after it starts', async () => {
       const member = cluster().lab.member(1);
       const check = async (): Promise<void> => {
         await until('outside', listen, 443, /^cache/);

@@ -89,7 +89,7 @@ describe('long: three members on an NFS server', function () {
     await assertHolds('last');
   });
 
-  it('takes the member back, which deletes nothing', async () => {
+  it('readmits the failed member, which deletes nothing', async () => {
     const before = await listDisks();
     await cluster().lab.start(cluster().lab.member(3));
     await untilHealing(cluster(), 'n3', /^Watched/);

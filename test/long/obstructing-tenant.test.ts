@@ -63,7 +63,7 @@ describe('long: a tenant that gets in the way of evacuation and healing', functi
     await until('deaf', ({ member, state }) => member === 'n2' && state === 'Running');
   });
 
-  it('is evacuated while it names one target after the other', async () => {
+  it('is evacuated although its tenant keeps changing its target', async () => {
     await launch('fickle');
     await using _turning = repeat(async () => {
       const { status } = await open().get(instances, 'fickle');
@@ -75,7 +75,7 @@ describe('long: a tenant that gets in the way of evacuation and healing', functi
     await untilMember('Evacuated');
   });
 
-  it('is stopped while it is written to without a break', async () => {
+  it('is stopped although its object is updated continuously', async () => {
     await launch('busy');
     const write = async () => {
       const { code } = await change('busy', { metadata: { annotations: { at: `${performance.now()}` } } });
@@ -86,7 +86,7 @@ describe('long: a tenant that gets in the way of evacuation and healing', functi
     await untilMember('Evacuated');
   });
 
-  it('keeps nobody from being healed by an object that is as large as it may be', async () => {
+  it('cannot block the healing of others with an object of the maximum size', async () => {
     for (const name of ['large', 'victim']) await launchHealable(open(), name, 'n3');
     await padToLimit(tenant.api, tenant.path('instances/large'));
     await open().kill(open().lab.member(3));

@@ -55,7 +55,7 @@ describe('long: OVN leaves nothing behind', function () {
     await cluster().lab.start(member);
   }
 
-  it('runs nothing before there is such a network', async () => {
+  it('runs no OVN process before an OVN network exists', async () => {
     // What the first instance of a host leaves for later ones is not OVN's.
     await launchGuests(
       cluster(),
@@ -67,7 +67,7 @@ describe('long: OVN leaves nothing behind', function () {
     assert.doesNotMatch(JSON.stringify(bare), /ovn|ovs/);
   });
 
-  it(`has the rows, ports and processes of before after ${rounds * atOnce} networks under kills of musterd`, async () => {
+  it(`leaves no extra rows, ports or processes after ${rounds * atOnce} networks under kills of musterd`, async () => {
     await applyOvnNetwork(cluster(), 'stays', { ovn: { uplink: 'world' } });
     await waitForDatabases(cluster(), 3);
     const dump = (socket: string, ...words: string[]) =>

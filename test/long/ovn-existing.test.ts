@@ -13,7 +13,7 @@ import {
 } from '../support/clusters/ovn-cluster.ts';
 import { eventually } from '../support/eventually.ts';
 
-describe('long: an OVN that somebody else runs', function () {
+describe('long: an OVN that another user runs', function () {
   this.timeout(240_000);
   const cluster = useOvnCluster({ name: 'ovnext', subnet: 175, members: 2 });
   const file = (name: string): string => path.join(cluster().directory, 'theirs', name);
@@ -73,7 +73,7 @@ describe('long: an OVN that somebody else runs', function () {
     ]);
   });
 
-  it('says which Secret is missing', async () => {
+  it('reports which Secret is missing', async () => {
     await cluster().apply(buildNetworkObject('fabric', {}));
     await eventually('the advice', 30_000, async () =>
       assert.match(
@@ -83,7 +83,7 @@ describe('long: an OVN that somebody else runs', function () {
     );
   });
 
-  it('serves a network with it, and runs no database', async () => {
+  it('serves a network with the existing OVN, and runs no database of its own', async () => {
     const files = ['ca.crt', 'tls.crt', 'tls.key'].map((name) => `--from-file=${file(name)}`);
     await cluster().kubectl(['create', 'secret', 'generic', '-n', 'muster-system', 'ovn-client', ...files]);
     await applyOvnNetwork(cluster(), 'fabric');
@@ -97,7 +97,7 @@ describe('long: an OVN that somebody else runs', function () {
     assert(!(await readdir(path.join(cluster().lab.member(2).dataDirectory, 'ovn'))).includes('databases'));
   });
 
-  it('says so where packets do not fit into the tunnels', async () => {
+  it('reports an MTU that does not fit into the tunnels', async () => {
     await cluster().apply(buildNetworkObject('wide', { bridge: { mtu: 1500 } }));
     await eventually('the advice', 30_000, async () =>
       assert.match(
@@ -107,7 +107,7 @@ describe('long: an OVN that somebody else runs', function () {
     );
   });
 
-  it('leaves only what was theirs', async () => {
+  it('leaves only the rows that existed before', async () => {
     await cluster().kubectl(['delete', 'instances', '--all']);
     await cluster().kubectl(['delete', 'networks', 'fabric', 'wide']);
     await eventually('the end of it', 60_000, async () => {

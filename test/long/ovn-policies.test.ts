@@ -163,7 +163,7 @@ describe('long: ACLs and forwards on OVN', function () {
       await cluster().kubectl(['delete', 'networkforward', 'split', '-n', 'shop']);
     });
 
-    it('leaves a closed instance its DHCP and DNS', async () => {
+    it('allows DHCP and DNS for an instance whose ACL drops everything', async () => {
       await apply({ acls: [buildAcl('shop/db', { ...app('db'), ingress: {}, egress: {} })] });
       await expectAll([['db', cast.web.ipv4, 80, /rejected/]]);
       const script = 'udhcpc -i eth0 -fqn -t3 -T1 -s /bin/true 2>&1; nslookup -type=a web.shop.muster';
@@ -173,7 +173,7 @@ describe('long: ACLs and forwards on OVN', function () {
       );
     });
 
-    it('lets nothing in because it comes from the port of DNS', async () => {
+    it('does not admit traffic just because its source port is 53', async () => {
       const db = await enterGuest(cluster(), 'shop/db');
       await runIn(
         db,
@@ -210,7 +210,7 @@ describe('long: ACLs and forwards on OVN', function () {
       ]);
     });
 
-    it('has ACLs judge the client, and the address and port of the target', async () => {
+    it("applies ACLs to the client's address, and to the target's address and port", async () => {
       const ingress = {
         rules: [
           {

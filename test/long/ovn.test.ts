@@ -95,7 +95,7 @@ describe('long: networks of type ovn on three members', function () {
       }
     });
 
-    it('answers for addresses with their names', async () => {
+    it('answers reverse DNS queries', async () => {
       assert.match(await sh('c1', `nslookup ${await address('c2')}`), /name = c2\.default\.muster/);
     });
 
@@ -106,7 +106,7 @@ describe('long: networks of type ovn on three members', function () {
       assert.equal(await sh('c1', 'wget -qO- c2/noise | md5sum'), await sh('c2', 'md5sum </www/noise'));
     });
 
-    it('holds an instance to its rate', async () => {
+    it("enforces an instance's rate limit", async () => {
       await patch('instance/c3', { devices: { eth0: { nic: { ingressLimit: '8Mbit' } } } });
       await eventually('a slow download', 60_000, async () => {
         const seconds = await sh('c3', 'time -f %e wget -qO/dev/null c2/noise 2>&1');
@@ -115,7 +115,7 @@ describe('long: networks of type ovn on three members', function () {
       await patch('instance/c3', { devices: { eth0: { nic: { ingressLimit: null } } } });
     });
 
-    it('lets nobody send from an address that is not its own, unless it is routed to it or it is unfiltered', async () => {
+    it('blocks spoofed source addresses, unless they are routed to the NIC or it is unfiltered', async () => {
       const [c3, target] = [await enterGuest(cluster(), 'c3'), await address('c1')];
       await runIn(c3, 'ip addr add 10.201.0.2/32 dev eth0; ip addr add 10.202.0.5/32 dev lo');
       await untilReaches('c1', '10.202.0.5');
@@ -142,7 +142,7 @@ describe('long: networks of type ovn on three members', function () {
       await waitUntilSettled(cluster(), 'c3', 'n3');
     });
 
-    it('mends rules that were flushed, a switch that was killed and rows that were changed, and leaves the rows of others', async () => {
+    it('repairs rules that were flushed, a switch that was killed and rows that were changed, and leaves the rows of others', async () => {
       const { lab } = cluster();
       const target = await address('c2');
       await cluster().onHost(lab.member(1), ['nft', 'flush', 'ruleset']);
@@ -156,7 +156,7 @@ describe('long: networks of type ovn on three members', function () {
       await askNorthbound(lab.member(1), 'ls-del', 'foreign');
     });
 
-    it('goes on while no musterd runs', async () => {
+    it('continues while no musterd runs', async () => {
       const { lab } = cluster();
       const [c1, target] = [await enterGuest(cluster(), 'c1'), await address('c2')];
       const pids = () =>
@@ -169,7 +169,7 @@ describe('long: networks of type ovn on three members', function () {
       assert.deepEqual(await pids(), before);
     });
 
-    it('lets a move go on when the musterd of its target starts again', async () => {
+    it('lets a move continue when the musterd of its target starts again', async () => {
       const target = cluster().lab.member(3);
       await launchGuests(cluster(), [{ key: 'rover', member: 1, nic: { network: 'fabric' } }]);
       await cluster().kill(target);
@@ -287,7 +287,7 @@ describe('long: networks of type ovn on three members', function () {
   });
 
   describe('its databases', () => {
-    it('let nobody in with a certificate of the cluster, and have backups', async () => {
+    it("accept no certificate of the cluster's CA, and have backups", async () => {
       const member = cluster().lab.member(1);
       const ask = (key: string, cert: string) =>
         tryCommand('ovsdb-client', [
@@ -360,7 +360,7 @@ describe('long: networks of type ovn on three members', function () {
       });
     });
 
-    it('get a new authority when its Secret is deleted', async () => {
+    it('get a new CA when its Secret is deleted', async () => {
       const authority = async () => (await cluster().get(clusters, 'cluster')).status?.ovn?.authority;
       const before = await authority();
       await cluster().kubectl(['delete', 'secret', '-n', 'muster-system', 'ovn-authority']);
@@ -408,7 +408,7 @@ describe('long: networks of type ovn on three members', function () {
       await waitForDatabases(cluster(), 3);
     });
 
-    it('founds the databases anew when two of three have lost their files', async () => {
+    it('recreates the databases when two of three members have lost their files', async () => {
       const idOf = async () => (await cluster().get(clusters, 'cluster')).status?.ovn?.id;
       const before = await idOf();
       for (const member of [2, 3]) {
@@ -427,7 +427,7 @@ describe('long: networks of type ovn on three members', function () {
       await untilReaches('c1', world.ipv4);
     });
 
-    it('gives the seat of a member that is removed to a new one', async () => {
+    it('replaces a removed database member with a new one', async () => {
       const { lab } = cluster();
       await lab.add(lab.member(4), lab.member(1));
       await cluster().kubectl(['delete', 'instance', 'c3']);

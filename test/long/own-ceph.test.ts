@@ -92,7 +92,7 @@ describe('long: the Ceph that one member runs', function () {
     );
   });
 
-  it('formats and wipes no disk that holds something, its own least of all', async () => {
+  it('neither formats nor wipes a disk with content, including its own OSDs', async () => {
     await runCommand('mkfs.ext4', ['-q', disk(1)]);
     await refused(`cloud disk add n1 ${disk(1)} --yes`, /contains ext4/);
     await refused(`cloud disk add n1 ${disk(0)} --wipe --yes`, /it is a Ceph disk/);
@@ -119,7 +119,7 @@ describe('long: the Ceph that one member runs', function () {
     assert.equal(await inside('web', 'cat /root/file'), 'kept');
   });
 
-  it('keeps a second copy on a second disk, and lets neither go then', async () => {
+  it('keeps a second replica on a second disk, and then refuses to remove either', async () => {
     await muster(`cloud disk add n1 ${disk(1)} --wipe --yes`);
     await waitFor('second copy', async () => {
       assert.equal((await ceph('osd', 'pool', 'get', 'remote', 'size')).trim(), 'size: 2');
@@ -142,7 +142,7 @@ describe('long: the Ceph that one member runs', function () {
     assert.equal(await inside('web', 'cat /root/file'), 'kept');
   });
 
-  it('takes a disk up again whose folder is lost', async () => {
+  it('reuses a disk whose OSD directory is lost', async () => {
     await cluster().kill(member());
     const former = await readPid('osd.1');
     process.kill(former, 'SIGKILL');
@@ -157,7 +157,7 @@ describe('long: the Ceph that one member runs', function () {
     assert.equal(await inside('web', 'cat /root/file'), 'kept');
   });
 
-  it('starts its daemons anew for an option, in order and one at a time', async () => {
+  it('starts its daemons again for an option, in order and one at a time', async () => {
     await configure({ osd_max_backfills: '3' });
     const order = new Set<string>();
     await waitFor('all daemons anew', async () => {
@@ -179,7 +179,7 @@ describe('long: the Ceph that one member runs', function () {
     assert.equal((await ceph('config', 'show', 'osd.1', 'osd_max_backfills')).trim(), '3');
   });
 
-  it('goes no further than to the daemon that an option breaks, and on when that is taken back', async () => {
+  it('halts a rolling restart at the daemon that an option breaks, and resumes when it is reverted', async () => {
     const osd = await readPid('osd.1');
     await configure({ ms_type: 'nonsense' });
     await waitFor('failure', async () => {
@@ -190,7 +190,7 @@ describe('long: the Ceph that one member runs', function () {
     assert.equal(await readPid('osd.1'), osd);
   });
 
-  it('is made anew after a restore on a new host, as the page of the cloud says', async () => {
+  it('is recreated after a restore on a new host, as the page of the cloud says', async () => {
     const [directory, place] = [
       path.join(cluster().directory, 'reader'),
       path.join(cluster().directory, 'backups'),

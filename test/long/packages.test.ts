@@ -89,7 +89,7 @@ describe('long: packages', function () {
     assert.equal(await describeContainers(host), '');
   }
 
-  it('has no command on its page that is left out here', async () => {
+  it('runs every command of its documentation page', async () => {
     assert.deepEqual([...(await readSections(page)).keys()], [...ways, ...afterwards]);
   });
 

@@ -75,7 +75,7 @@ describe('long: networks on the members’ own interfaces', function () {
     await cluster().kubectl(['delete', 'instance', 'web']);
   });
 
-  it('routes addresses to where their container has moved, and no longer than they are granted', async () => {
+  it("routes addresses to the container's new member, and only while they are granted", async () => {
     await applyNetwork(cluster(), 'near', routed);
     const nic = { network: 'near', ipv4Address: addressOn(201), ipv6Address: 'fd95::201' };
     await launchGuests(cluster(), [{ name: 'db', member: 'n1', nic }]);
@@ -93,7 +93,7 @@ describe('long: networks on the members’ own interfaces', function () {
     await cluster().kubectl(['delete', 'instance', 'db']);
   });
 
-  it('lets members read the passwords of BGP, and the doctor tell of sessions and firewalls', async () => {
+  it('lets members read the BGP passwords, and doctor report sessions and firewalls', async () => {
     const metadata = { name: 'bgp-passwords', namespace: 'muster-system' };
     await cluster().apply({ apiVersion: 'v1', kind: 'Secret', metadata, stringData: { top: 'sesame' } });
     await on(1, 'iptables-nft -P FORWARD DROP');
@@ -110,7 +110,7 @@ describe('long: networks on the members’ own interfaces', function () {
     await cluster().kubectl(['delete', 'network', 'told']);
   });
 
-  it('puts a machine on a macvlan and routes to it, also after a live move', async () => {
+  it('puts a VM on a macvlan and routes to it, also after a live move', async () => {
     await runMuster(cluster(), ['network', 'create', 'wide', '--type', 'macvlan', 'parent=eth0']);
     await applyNetwork(cluster(), 'near', routed);
     await importMachineImage(cluster());

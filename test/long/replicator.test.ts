@@ -93,7 +93,7 @@ describe('long: a namespace is replicated, taken over, and brought back', functi
     assert.deepEqual(b.runs.list(), []);
   });
 
-  it('is taken over when its cluster is killed whole, and has lost no more than a minute', async () => {
+  it('fails over when its whole cluster is killed, and loses at most a minute', async () => {
     const { a, b } = open();
     // Near the worst moment before a run. One that is cut off adds the time that it has taken so far.
     await until(
@@ -130,7 +130,7 @@ describe('long: a namespace is replicated, taken over, and brought back', functi
     assert.equal(await runInside(b, 'one', 'cat /srv/note'), 'interim\n');
   });
 
-  it('comes back with the last write, and keeps what only the former leader had', async () => {
+  it('fails back with the last write, and keeps what only the former leader had', async () => {
     const { a, b } = open();
     await mode(a, 'demote', '--force');
     await runMuster(a, ['replicator', 'run', 'safe', '--restore']);
@@ -169,7 +169,7 @@ describe('long: a namespace is replicated, taken over, and brought back', functi
     await untilCopied(cutMs);
   });
 
-  it('goes on replicating, and deletes nothing on the standby', async () => {
+  it('continues replicating, and deletes nothing on the standby', async () => {
     const { a, b } = open();
     await runMuster(a, ['delete', 'five', '--force']);
     await runMuster(a, ['replicator', 'run', 'safe']);

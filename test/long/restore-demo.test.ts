@@ -61,7 +61,7 @@ describe('long: a backup of the demo is restored on new hosts', function () {
     uids = await listUids();
   });
 
-  it('says that a directory is missing, and does not make it', async () => {
+  it('reports that a directory is missing, and does not make it', async () => {
     await muster(
       'backup',
       'create',
@@ -120,7 +120,7 @@ describe('long: a backup of the demo is restored on new hosts', function () {
     assert.match((await tryMuster(cluster(), ['doctor'])).stdout, /WARN +backup nightly +.*\d+ missing/);
   });
 
-  it('restores the store on new hosts, of which one does not come', async () => {
+  it('restores the store on new hosts, with one host fewer', async () => {
     await restoreOnNewHosts(cluster(), [place(), ...chosen()], 2);
     assert.equal((await cluster().get(backupSchedules, 'nightly')).spec.suspend, true);
     await eventually('a disk that is missed', 60_000, async () => {
@@ -128,7 +128,7 @@ describe('long: a backup of the demo is restored on new hosts', function () {
     });
   });
 
-  it('goes on after an interruption, and names what it cannot bring back', async () => {
+  it('continues after an interruption, and names what it cannot bring back', async () => {
     const [program, ...first] = musterProgram();
     const child = spawn(program, [...first, 'backup', 'restore', place(), ...chosen()], {
       env: cluster().kubectlEnv,
@@ -165,7 +165,7 @@ describe('long: a backup of the demo is restored on new hosts', function () {
     await assertAnswers(cluster(), await cluster().list(instances));
   });
 
-  it('touches no disk that is there, and leaves nothing behind', async () => {
+  it('leaves existing disks untouched, and no temporary objects behind', async () => {
     await shell('db', 'echo later >/kept; echo later >/data/rows');
     assert.match(await muster('backup', 'restore', place(), ...chosen()), /^0 restored, 7 unchanged/);
     assert.equal(await shell('db', 'cat /kept /data/rows'), 'later\nlater\n');

@@ -44,7 +44,7 @@ describe('long: a standby copy while things change', function () {
     });
   }
 
-  it('stays with its member until the next one has its first', async () => {
+  it('keeps the standby copy on its member until the next member has its first copy', async () => {
     await sim.crash('n3');
     await sim.patch(instances, 'web', { spec: { standby: { member: 'n3' } } });
     await sim.until(instances, 'web', ({ status }) => status?.standby?.member === 'n3');

@@ -115,12 +115,12 @@ describe('long: healing from copies on other members', function () {
     }
   });
 
-  it('moves onto the member that has its copy, and gets another', async () => {
+  it('moves to its standby member, and gets a new standby copy', async () => {
     await runMuster(open(), ['move', 'fast', '--target', 'n1']);
     await until('fast', ({ standby }) => standby?.member === 'n2' && standby.copy !== undefined);
   });
 
-  it('removes the copies with the wish for them, and with the instance', async () => {
+  it('removes the copies when spec.standby is removed, and with the instance', async () => {
     await change('fast', { standby: null });
     await open().kubectl(['delete', 'instance', 'local']);
     await until('fast', (status) => findCondition(status, 'StandbyFresh') === undefined);

@@ -12,7 +12,7 @@ import { createTestHost } from '../support/host/test-host.ts';
 const agingMs = 122_000;
 
 describe('long: the last pass of a transfer', () => {
-  it('leaves old files alone, but for those that only look as they did', async () => {
+  it('skips unchanged old files, but transfers changed ones with the same size and mtime', async () => {
     using cleanUp = new DisposableStack();
     const test = cleanUp.adopt(await createTestHost('old'), (made) => made.dispose());
     const commands = cleanUp.adopt(createCommandBroker(silentLogger), (made) => made.close());

@@ -80,12 +80,12 @@ describe('long: one cluster on two releases of Debian, each with its own dqlite'
     return leader;
   };
 
-  it('goes on when the leader on this release is lost', async () => {
+  it('continues when the leader on this release is lost', async () => {
     assert.equal((await loseLeader(1)).name, 'n1');
     await assertEverywhere('without-n1');
   });
 
-  it('follows a leader on the other release, and goes on when that one is lost', async () => {
+  it('follows a leader on the other release, and continues when that one is lost', async () => {
     const here = [open().lab.member(1), open().lab.member(2)];
     for (const member of here) await stopMember(member);
     await write('alone', 3);

@@ -49,7 +49,7 @@ async function boot(steps: string): Promise<readonly string[]> {
 describe('long: the guard with a watchdog', function () {
   this.timeout(limitMs + 60_000);
 
-  it('spares the host when a lease ends or the last one goes, and resets it when the guard dies', async () => {
+  it('does not reset the host when a lease ends, and resets it when the guard dies', async () => {
     const steps = await boot(`
 guard; echo 0 >web; wait $web; sleep 8; echo step:killed
 rm web .watchdog; sleep 8; echo step:disarmed

@@ -18,7 +18,7 @@ const manifests = [path.join(import.meta.dirname, '..', '..', 'manifests', 'defa
 describe('the web page of a cluster that loses its members', function () {
   this.timeout(400_000);
 
-  it('goes on with the last one, from its own copy', async () => {
+  it("keeps serving from the last member's cache", async () => {
     await using cluster = await DaemonCluster.create();
     await using undo = new AsyncDisposableStack();
     assert.equal((await cluster.init('n1')).code, 0);

@@ -23,7 +23,7 @@ describe('consensus: members under faults', function () {
   this.timeout(360_000);
   const get = useFaultCluster({ name: 'proof', subnet: 32, memberCount: 3 });
 
-  it(`keeps every promise (seed ${seed})`, async () => {
+  it(`keeps every consistency guarantee (seed ${seed})`, async () => {
     const random = createRandom(seed);
     const result = await runFaults({
       cluster: get(),

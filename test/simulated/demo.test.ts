@@ -71,7 +71,7 @@ describe('simulated: the demo', function () {
     assert.equal((await npm('start -- --real --detach')).code, 2);
   });
 
-  it('says why exec and file transfers cannot work', async () => {
+  it('reports why exec and file transfers cannot work', async () => {
     await assert.rejects(kubectl('exec hello -- true'), /instance hello is simulated/);
     for (const line of ['exec hello -- true', 'file pull hello/etc/hostname -']) {
       const { code, stderr } = await tryMuster({ kubectlEnv: env }, line.split(' '));

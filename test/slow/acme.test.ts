@@ -21,7 +21,7 @@ import {
 
 const domain = 'api.muster.test';
 
-describe('a certificate from an ACME authority', function () {
+describe('a certificate from an ACME CA', function () {
   this.timeout(clusterTimeoutMs);
   this.bail(true); // each goes on where the one before it ended
   let pebble: Pebble;
@@ -53,7 +53,7 @@ describe('a certificate from an ACME authority', function () {
     await fingerprintByOwnAuthority('n1');
   });
 
-  it("is not shown at a name that kubeconfigs know as a member's address", async () => {
+  it("is not served for a name that kubeconfigs use as a member's address", async () => {
     const patch = (clientAddresses: unknown) =>
       cluster().kubectl([
         'patch',
@@ -75,14 +75,14 @@ describe('a certificate from an ACME authority', function () {
     await waitUntilShown(domain);
   });
 
-  it('says why the authority refuses, and goes on showing the one that there is', async () => {
+  it('reports why the CA refuses, and keeps serving the current certificate', async () => {
     await changeAcme(cluster(), { httpPort: 8080, domains: [domain, 'other.muster.test'] });
     const { status } = await waitForAcme(cluster(), /^OrderFailed: .*connection refused.*next attempt at/);
     assert(Date.parse(status?.acme?.nextAttemptAt ?? '') > Date.now() + 60_000);
     await pebble.fingerprintAt(n1(), domain);
   });
 
-  it('runs no hook but one that root alone can have put there', async () => {
+  it('runs only a hook that no user but root can have written', async () => {
     await assert.rejects(changeAcme(cluster(), { httpPort: null, dnsHook: '../../bin/sh' }), /dnsHook/);
     await changeAcme(cluster(), {
       httpPort: null,
@@ -108,7 +108,7 @@ describe('a certificate from an ACME authority', function () {
     );
   });
 
-  it('leaves an authority alone for as long as it asks, also after a restart and with other settings', async () => {
+  it("honors the CA's Retry-After, also after a restart and a change of settings", async () => {
     const machine = `${describeNetwork(cluster().lab.spec)}.1`;
     const { caPem: caBundle, ...tls } = await createServerCertificate(machine);
     let asked = 0;
@@ -134,7 +134,7 @@ describe('a certificate from an ACME authority', function () {
     assert.equal(asked, 1);
   });
 
-  it('is shown no more without the settings', async () => {
+  it('is no longer served once the settings are removed', async () => {
     await eventually('own certificate', 10_000, () =>
       assert.rejects(pebble.fingerprintAt(n1(), 'any.muster.test')),
     );

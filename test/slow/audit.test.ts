@@ -40,7 +40,7 @@ describe('cluster: the audit log of three members', function () {
       .map(({ member, name = '' }) => `${name}@${member}`);
   const changes = 'audit --kind configmap -o json';
 
-  it('is merged by time, whichever member is asked, and for a tenant is its own', async () => {
+  it("is merged by time through any member, and limited to a tenant's own namespace", async () => {
     await cluster().kubectl(['create', 'namespace', 'blue']);
     await change(3, 'a');
     await change(1, 'b');

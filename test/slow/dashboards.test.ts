@@ -121,7 +121,7 @@ describe('slow: what k9s, Headlamp and Grafana ask for', function () {
       assert.partialDeepStrictEqual(JSON.parse(message), { type: 'MODIFIED', object: { kind: 'Pod' } });
   });
 
-  it('Headlamp: a watch ends in order, and takes the right to it', async () => {
+  it('Headlamp: a watch closes normally, and needs the watch permission', async () => {
     using watch = await open(`${pods}?watch=1&timeoutSeconds=1`);
     assert.equal(await watch.closed, 1000);
     assert.match(watch.messages[0] ?? '', /^\{"type":"ADDED"/);
@@ -159,7 +159,7 @@ describe('slow: what k9s, Headlamp and Grafana ask for', function () {
       assert.match(text, /default-admin asked to run a command/);
     }));
 
-  it('a pool that fills up says so in a condition, an Event and a series, and stays ready', async () => {
+  it('a pool that fills up reports it in a condition, an Event and a series, and stays ready', async () => {
     const kubectl = (words: string) => cluster().kubectl(words.split(' '), { member: 2 });
     const apply = (description: string) =>
       cluster().apply({
@@ -191,7 +191,7 @@ describe('slow: what k9s, Headlamp and Grafana ask for', function () {
     await kubectl('wait pool/tight --for=condition=Healthy');
   });
 
-  it('tells how full a root disk is, where its pool counts that', async () => {
+  it('reports how full a root disk is, where its pool counts that', async () => {
     await cluster().apply({
       apiVersion: 'muster.dev/v1alpha1',
       kind: 'StoragePool',

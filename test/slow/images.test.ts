@@ -76,7 +76,7 @@ describe('cluster: the life of an image', function () {
   });
   after(() => server.close());
 
-  it('writes templates before the first start, none outside of the instance, and tells of those that fail', async () => {
+  it('writes templates before the first start, none outside of the instance, and reports those that fail', async () => {
     await muster('launch ours:small web');
     assert.deepEqual(await readFiles('web'), ['create web', 'create web', 'plain', 'one']);
     assert.ok(!existsSync(path.join(cluster().directory, 'open', 'escaped')));
@@ -88,7 +88,7 @@ describe('cluster: the life of an image', function () {
     });
   });
 
-  it('writes only those for a start at the next one, and those for a copy into a copy', async () => {
+  it('renders only the start templates at a restart, and the copy templates in a copy', async () => {
     await muster('file push - web/etc/named', 'mine\n');
     await muster('config set web user.mood=glad');
     await muster('restart web');

@@ -66,7 +66,7 @@ describe('cluster: informers of client-node', function () {
     steady().resume();
   }
 
-  it('see every change once while nothing happens', async () => {
+  it('see every change once in a healthy cluster', async () => {
     await check([]);
   });
 

@@ -16,7 +16,7 @@ describe('slow: a set of instances', function () {
   const changeTemplate = (spec: object) => patch('instanceset/shop', { template: { spec } });
   const settle = () => kubectl('wait --for=condition=Ready instanceset/shop --timeout=150s');
 
-  it('makes as many as wanted, spread by their placement group', async () => {
+  it('creates the requested replicas, spread by their placement group', async () => {
     await cluster().kubectl([
       'apply',
       '-f',
@@ -28,13 +28,13 @@ describe('slow: a set of instances', function () {
     assert.deepEqual(places.toSorted(), ['n1', 'n1', 'n2', 'n2']);
   });
 
-  it('deletes the highest when it is scaled down', async () => {
+  it('deletes the replicas with the highest ordinals when it is scaled down', async () => {
     await kubectl('scale instanceset/shop --replicas=2');
     await settle();
     assert.equal(await kubectl('get pods -l app=shop -o name'), 'pod/shop-0\npod/shop-1\n');
   });
 
-  it('refuses a template that is no instance', async () => {
+  it('refuses a template that is not a valid instance', async () => {
     await assert.rejects(changeTemplate({ imag: 'x' }), /spec\.template\.spec\.imag: .*no such field/);
     await assert.rejects(changeTemplate({ resources: { cpus: 0 } }), /spec\.template\.spec\.resources\.cpus/);
   });
@@ -53,7 +53,7 @@ describe('slow: a set of instances', function () {
       assert.match(await kubectl(`exec ${name} -- env`), /^RELEASE=2$/m);
   });
 
-  it('takes its instances along, unless one is protected', async () => {
+  it('deletes its instances with it, unless one is protected', async () => {
     await patch('instance/shop-0', { security: { protectedFromDeletion: true } });
     await assert.rejects(kubectl('delete instanceset/shop'), /shop-0 is protected/);
     await patch('instance/shop-0', { security: null });

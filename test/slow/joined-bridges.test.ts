@@ -85,7 +85,7 @@ describe('cluster: bridges that span the members', function () {
     assert.match((await b.run(`nslookup ${c.address}`)).stdout, /c\.default\.muster/);
   });
 
-  it('passes packets as large as it says, and each member is the gateway of its own', async () => {
+  it('passes packets of its reported MTU, with each member as the gateway of its own instances', async () => {
     assert.match((await b.run('ip link show eth0')).stdout, /mtu 1450/);
     assert.equal((await b.runOurs('ping', '-c1', '-W3', '-Mdo', '-s1422', c.address)).code, 0);
     const { ipv4Address = '', nodes = [] } = (await cluster().get(networks, 'fabric')).status ?? {};
@@ -186,12 +186,12 @@ describe('cluster: bridges that span the members', function () {
     assert((await listening).stdout.includes(`${foe.address} > `));
   });
 
-  it('cuts off at once what runs in a namespace that the network is taken from', async () => {
+  it('disconnects running instances at once when their namespace loses the network', async () => {
     await applyNetwork(cluster(), 'red', { ...red, namespaces: ['nobody'] });
     assert.equal(await reaches(foe, '240.0.0.1'), false);
   });
 
-  it('unplugs it there when its spec hides the card behind a missing profile', async () => {
+  it('detaches that NIC even if a missing profile hides it in the spec', async () => {
     const hasNic = async () => (await foe.runOurs('ip', 'link', 'show', 'eth0')).code === 0;
     assert.equal(await hasNic(), true);
     const patch = JSON.stringify({ spec: { profiles: ['missing'], devices: { eth0: null } } });
@@ -199,7 +199,7 @@ describe('cluster: bridges that span the members', function () {
     await eventually('its end', 30_000, async () => assert.equal(await hasNic(), false));
   });
 
-  it('carries on while no musterd runs on a member, and mends a tunnel that was deleted meanwhile', async () => {
+  it('carries on while no musterd runs on a member, and repairs a tunnel that was deleted meanwhile', async () => {
     const n3 = cluster().lab.member(3);
     await cluster().kill(n3);
     await untilReaches(c, '-4 a');

@@ -98,7 +98,7 @@ describe('slow: what becomes of instances', function () {
     ...(['before start', 'after start'] as const),
   ];
   for (const [index, point] of making.entries()) {
-    it(`makes an instance whole after it was killed ${point}`, async () => {
+    it(`completes an instance's creation after the agent was killed ${point}`, async () => {
       const name = `made-${index}`;
       await restart(point);
       await create(name).catch(() => undefined);
@@ -110,7 +110,7 @@ describe('slow: what becomes of instances', function () {
     });
   }
 
-  it('gives and takes a device once, also when it is killed right after that', async () => {
+  it('attaches and detaches a device once, also if the agent is killed right afterwards', async () => {
     const name = { namespace: 'default', name: 'steady' };
     const countMounts = (): number =>
       readFileSync(`/proc/${steadyPid ?? 0}/mounts`, 'utf8').split(' /scratch ').length - 1;
@@ -137,7 +137,7 @@ describe('slow: what becomes of instances', function () {
     ...(['before deleteVolume', 'after deleteVolume'] as const),
   ];
   for (const [index, point] of removing.entries()) {
-    it(`removes an instance whole after it was killed ${point}`, async () => {
+    it(`completes an instance's removal after the agent was killed ${point}`, async () => {
       const name = `made-${index}`;
       const { status } = await untilReady(name);
       await restart(point);
@@ -150,7 +150,7 @@ describe('slow: what becomes of instances', function () {
     });
   }
 
-  it('leaves neither ids nor drafts when it was killed right after a disk had gone', async () => {
+  it('leaves no ID range or partial disk if the agent was killed right after removing a disk', async () => {
     await create('brief');
     await untilReady('brief');
     await restart('before deleteVolume');
@@ -182,7 +182,7 @@ describe('slow: what becomes of instances', function () {
     );
   });
 
-  it('goes on where it was killed after it made a directory for the state', async () => {
+  it('continues where it was killed after it made a directory for the state', async () => {
     await create('cut');
     await untilReady('cut');
     await remove('cut');
@@ -194,7 +194,7 @@ describe('slow: what becomes of instances', function () {
     await untilReady('cut');
   });
 
-  it('takes over what runs though its state and its record are damaged, with its data', async () => {
+  it('adopts a running instance with its data although its state and record are damaged', async () => {
     const before = await untilReady('cut');
     const letter = join(volumesOf('cut')[0] ?? '', 'rootfs', 'letter.txt');
     writeFileSync(letter, 'keep me');
@@ -215,7 +215,7 @@ describe('slow: what becomes of instances', function () {
     assert.equal(readFileSync(letter, 'utf8'), 'keep me');
   });
 
-  it('makes no new disk in the place of one that is missing, and says so', async () => {
+  it('makes no new disk in the place of one that is missing, and reports it', async () => {
     await untilReady('cut');
     const [volume = ''] = volumesOf('cut');
     const aside = join(host.dataDir, 'aside');
@@ -239,7 +239,7 @@ describe('slow: what becomes of instances', function () {
     assert.equal(readFileSync(join(volume, 'rootfs', 'letter.txt'), 'utf8'), 'keep me');
   });
 
-  it('keeps and reports what the API has lost, and takes it up again as it runs', async () => {
+  it('keeps and reports an instance that the API has lost, and adopts it without a restart', async () => {
     const before = await untilReady('cut');
     const lost = await lose('cut');
     const [stray] = await untilStrays((found) => found?.length === 1);
@@ -268,7 +268,7 @@ describe('slow: what becomes of instances', function () {
     assert.equal((await untilReady('cut')).status?.pid, status?.pid);
   });
 
-  it('leaves what was lost alone when there is another instance of its name', async () => {
+  it('leaves a stray alone while another instance has its name', async () => {
     const before = await untilReady('cut');
     await lose('cut');
     await create('cut');
@@ -298,7 +298,7 @@ describe('slow: what becomes of instances', function () {
     assert.equal(volumesOf('cut').length, 1);
   });
 
-  it('removes a stray with its disk when somebody says so', async () => {
+  it('removes a stray with its disk on request', async () => {
     const [stray] = await untilStrays((found) => found?.length === 1);
     const patch = { metadata: { annotations: { [discardAnnotation]: stray?.id } } };
     await agent.ask({ verb: 'patch', resource: members, name: { name: 'm1' }, patch });

@@ -64,7 +64,7 @@ describe('cluster: instances whose objects are lost', function () {
     });
   }
 
-  it('runs what one member never hears of', async () => {
+  it("runs instances that one member's replica never records", async () => {
     await applyImage(cluster());
     await place('early');
     await muster(1, 'backup', file());
@@ -111,7 +111,7 @@ describe('cluster: instances whose objects are lost', function () {
     await muster(3, 'delete', '--force', 'fresh');
   });
 
-  it('keeps them after the restore of an older backup, on a host that has nothing else left', async () => {
+  it('keeps the instances after the restore of an older backup, on a host without its database', async () => {
     await muster(3, 'volume', 'create', 'local', 'data', '--target', 'n2');
     await muster(3, 'volume', 'attach', 'local', 'data', 'late', '/data');
     await waitUntilReady(cluster(), ['late'], { member: 3 });
@@ -143,7 +143,7 @@ describe('cluster: instances whose objects are lost', function () {
     held.volume = id;
   });
 
-  it('removes one with its disk when somebody says so, and leaves the other alone', async () => {
+  it('removes one stray with its disk on request, and leaves the other alone', async () => {
     await muster(2, 'stray', 'discard', 'late', '--yes');
     const { default_late: _gone, ...others } = held.containers;
     assert.deepEqual(await readContainers(member(2)), others);

@@ -122,7 +122,7 @@ ip address del $other/32 dev eth0`;
     assert.equal(await sh(script), '0\n1');
   });
 
-  it('outlives musterd, paused, and goes on', async () => {
+  it('survives a restart of musterd while paused, and resumes', async () => {
     await patch({ frozen: true });
     await until('is paused', ({ state }) => state === 'Frozen');
     const [member] = await cluster().lab.listMembers();
@@ -152,7 +152,7 @@ ip address del $other/32 dev eth0`;
     await sh('while [ -e /sys/class/net/eth1 ]; do sleep 0.2; done');
   });
 
-  it('gets a block volume and a folder while it runs, and loses them', async () => {
+  it('attaches and detaches a block volume and a directory while it runs', async () => {
     await muster('volume create local data size=8MiB --type block');
     await muster('volume create local files');
     await patch({
@@ -184,7 +184,7 @@ grep -q ${11 * 2 ** 21} /sys/block/sda/size; do sleep 0.5; done`);
     assert.equal((await untilTold(/takes effect at the next start: cpus/)).status?.pid, pid);
   });
 
-  it('refuses by name what it cannot have, and a disk that names a file of the host', async () => {
+  it('refuses unsupported settings by name, and a disk that refers to a host file', async () => {
     await patch({
       devices: { scratch: { type: 'disk', disk: { path: '/s', source: 'tmpfs:', size: '1Mi' } } },
     });

@@ -60,7 +60,7 @@ describe('cluster: a directory of manifests', function () {
     });
   }
 
-  it('applies what lies there', async () => {
+  it('applies the files in the directory', async () => {
     await write('web.yaml', [web, buildInstance('web-2')]);
     await write('db.yaml', [buildInstance('db')]);
     await waitForNames(['db', 'web-1', 'web-2']);
@@ -95,7 +95,7 @@ describe('cluster: a directory of manifests', function () {
     );
   });
 
-  it('tells of a broken file by an Event, and leaves the rest alone', async () => {
+  it('reports a broken file by an Event, and leaves the rest alone', async () => {
     await writeText('web.yaml', 'kind: Instance\n\tmetadata: {');
     await write('more.yaml', [buildInstance('more')]);
     await waitForWarning(/^web\.yaml:2: /);
@@ -103,7 +103,7 @@ describe('cluster: a directory of manifests', function () {
     await waitUntilReady(open(), ['more', 'web-1']);
   });
 
-  it('tells of an object that the API refuses, and applies its neighbours', async () => {
+  it('reports an object that the API refuses, and applies its neighbours', async () => {
     await write('mixed.yaml', [
       { ...buildInstance('bad'), spec: { image: 'busybox', devices: { card: { type: 'infiniband' } } } },
       buildInstance('good'),

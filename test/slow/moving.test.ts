@@ -111,7 +111,7 @@ describe('cluster: moving, copying, renaming and rebuilding', function () {
     await cluster().kubectl(['delete', 'snapshot/slip.before']);
   });
 
-  it('leaves a protected one its disk, though its heir was made before it', async () => {
+  it('leaves a protected instance its disk, although the renamed object was created first', async () => {
     await cluster().apply(buildInstance('early', { renamedFrom: 'kept' }));
     await cluster().apply(buildInstance('kept', { security: { protectedFromDeletion: true } }));
     await eventually('the reason', 60_000, async () =>
@@ -136,7 +136,7 @@ describe('cluster: moving, copying, renaming and rebuilding', function () {
     assert.equal((await cluster().list(snapshots)).filter(({ spec }) => spec.of.name === 'two').length, 2);
   });
 
-  it('leaves no word of a rename in the spec, and renames nothing whose restore is due', async () => {
+  it('clears the rename from the spec, and renames nothing with a pending restore', async () => {
     assert.equal((await cluster().get(instances, 'two')).spec.renamedFrom, undefined);
     await change('two', { profiles: ['late'], restore: { snapshot: 'two.alike' } });
     await assert.rejects(muster('rename two three'), /a restore of two is pending/);
@@ -154,7 +154,7 @@ describe('cluster: moving, copying, renaming and rebuilding', function () {
     await cluster().kubectl(['delete', 'networkforward/www', 'instance/followed']);
   });
 
-  it('goes on with a blocked import once the cause is fixed', async () => {
+  it('continues with a blocked import once the cause is fixed', async () => {
     const file = path.join(cluster().directory, 'blocked.tar');
     await muster('profile create extra');
     await cluster().apply(buildInstance('sent', { running: false, profiles: ['default', 'extra'] }));
@@ -182,7 +182,7 @@ describe('cluster: moving, copying, renaming and rebuilding', function () {
     await muster('delete aged again');
   });
 
-  it('rebuilds it once for each wish', async () => {
+  it('rebuilds it once for each request', async () => {
     await assert.rejects(muster('rebuild store'), /stop it first/);
     await muster('rebuild store --force');
     await inside('store', '[ ! -e /diary ]; touch /since');
@@ -192,7 +192,7 @@ describe('cluster: moving, copying, renaming and rebuilding', function () {
     await assert.rejects(change('store', { image: 'other' }), /or rebuild this one with "muster rebuild"/);
   });
 
-  it('copies the snapshot that has come through all this to another member and pool', async () => {
+  it('copies the moved and renamed snapshot to another member and pool', async () => {
     await muster('copy store/before twin --target n2 --storage fast');
     await muster('start twin');
     assert.equal(await inside('twin', 'cat /diary'), 'start\nstart\n');
@@ -226,7 +226,7 @@ describe('cluster: moving, copying, renaming and rebuilding', function () {
     assert.equal((await cluster().list(storageVolumes)).length, 4);
   });
 
-  it('says why an instance cannot move, and leaves it running', async () => {
+  it('reports why an instance cannot move, and leaves it running', async () => {
     const { status } = await cluster().get(instances, 'twin');
     await assert.rejects(muster('move twin --target n1'), /n1 has another volume data in storage pool fast/);
     await muster('move twin --cancel');

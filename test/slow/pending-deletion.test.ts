@@ -28,7 +28,7 @@ describe('cluster: what is deleted while an instance uses it', function () {
     return found.map(({ metadata }) => metadata.deletionTimestamp !== undefined);
   };
 
-  it('gives a profile and an image back to who takes their finalizers away, and not by an apply alone', async () => {
+  it('lets a terminating profile and image be recreated after their finalizers are removed, and not by an apply alone', async () => {
     await applyInstances(open(), ['web']);
     const before = await open().get(instances, 'web');
     const targets = ['profile/default', 'image/busybox'];
@@ -44,7 +44,7 @@ describe('cluster: what is deleted while an instance uses it', function () {
     assert.equal((await open().get(instances, 'web')).status?.pid, before.status?.pid);
   });
 
-  it('serves the instance on, also when it is stopped and started', async () => {
+  it('keeps serving the existing instance, also across a stop and start', async () => {
     await open().kubectl(['delete', '--wait=false', ...used]);
     for (const running of [false, true]) {
       await patch('instance/web', { spec: { running } });
@@ -62,7 +62,7 @@ describe('cluster: what is deleted while an instance uses it', function () {
     });
   });
 
-  it('goes with the last instance, and can be made again', async () => {
+  it('is deleted with the last instance, and can be created again', async () => {
     await open().kubectl(['delete', 'instances', '--all', '--timeout=60s'], { timeoutMs: 70_000 });
     await open().kubectl(['wait', '--for=delete', ...used, '--timeout=60s'], { timeoutMs: 70_000 });
     await applyDefaults();

@@ -124,13 +124,13 @@ describe('daemon: renaming a member', function () {
     });
   });
 
-  it('refuses names that are taken, are none, or of nobody', async () => {
+  it('refuses a name that is taken or invalid, and an unknown member', async () => {
     await assert.rejects(renameMember('west', 'n1', kubeconfig('n1')), /a member named "n1" already exists/);
     await assert.rejects(renameMember('west', 'West!', kubeconfig('n1')), /"West!" is not a valid member/);
     await assert.rejects(renameMember('n9', 'n3', kubeconfig('n1')), /member "n9" does not exist/);
   });
 
-  it('says on the Member why a wish was refused that somebody has written himself', async () => {
+  it('reports on the Member why a manually written rename was refused', async () => {
     const metadata = { annotations: { 'muster.dev/rename-to': 'n1' } };
     await clusterApi.mergePatch(members, { name: 'west' }, { metadata }, {}, signal);
     const refused = await waitUntilFound('the wish is refused, and then taken away', async () => {
@@ -156,7 +156,7 @@ describe('daemon: renaming a member', function () {
     );
   });
 
-  it('keeps the name over a restart, and finishes what was cut short after the cluster took it', async () => {
+  it('keeps the new name over a restart, and finishes an interrupted rename', async () => {
     await processes.stop('n2');
     const file = path.join(cluster.dataDir('n2'), 'config.json');
     const config = JSON.parse(await readFile(file, 'utf8')) as object;
@@ -190,13 +190,13 @@ describe('daemon: renaming a member', function () {
       return items.filter(({ spec }) => spec.placement?.member === member).length;
     }
 
-    it('gives all of them the new name', async () => {
+    it('updates all references to the new name', async () => {
       await renameMember('west', 'south', kubeconfig('n1'));
       // Beside them the one that runs.
       assert.deepEqual([await countNaming('south'), await countNaming('west')], [count + 1, 0]);
     });
 
-    it('goes on where it was killed', async () => {
+    it('resumes a rename after a kill', async () => {
       let from = 'south';
       for (const killAfterMs of [150, 500]) {
         const to = `after-${killAfterMs}`;

@@ -36,7 +36,7 @@ describe('cluster: stop and resume', function () {
     assert.deepEqual(await readPlacements(open()), before);
   });
 
-  it('stops the instances of a host with it, leaves them alone at a mere stop, and has them run again', async () => {
+  it('stops the instances at a host shutdown but not at a stop of musterd, and starts them again', async () => {
     const before = await readPlacements(open());
     const members = await open().lab.listMembers();
     const stop = async (member: LabMember, signal: 'SIGPWR' | 'SIGTERM'): Promise<void> => {

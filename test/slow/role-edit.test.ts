@@ -31,7 +31,7 @@ describe('cluster: removed members that meet, and roles that are edited', functi
     await cluster().kubectl(['create', 'configmap', 'kept'], { member: 4 });
   });
 
-  it('lets them found nothing while the others are away, and sends them off when those are back', async () => {
+  it('lets removed voters form no cluster of their own, and expels them when the others are back', async () => {
     await Promise.all([stopMember(member(3)), stopMember(member(4))]);
     await Promise.all([cluster().lab.start(member(1)), cluster().lab.start(member(2))]);
     await elapse(lonelyMs, 'absence');

@@ -13,7 +13,7 @@ import { eventually } from '../support/eventually.ts';
 import { findLeader } from '../support/observers/member-roles.ts';
 
 /** The kubeconfig of `cluster()` is a copy of before, as people have it; that on each host follows. */
-describe("cluster: exchanging the authority's key while a member is off", function () {
+describe("cluster: exchanging the CA's key while a member is off", function () {
   this.timeout(clusterTimeoutMs);
   this.bail(true); // each goes on where the one before it ended
   const cluster = useTestCluster({ name: 'authx', subnet: 28, members: 3 });
@@ -29,7 +29,7 @@ describe("cluster: exchanging the authority's key while a member is off", functi
     return `${said?.reason}: ${said?.message}`;
   }
 
-  it('goes on when the leader is killed in the middle of a step', async () => {
+  it('continues when the leader is killed in the middle of a step', async () => {
     await cluster().kubectl([
       ...['patch', 'cluster', 'cluster', '--type=merge'],
       ...['-p', '{"spec":{"offlineThresholdSeconds":11}}'],
@@ -50,7 +50,7 @@ describe("cluster: exchanging the authority's key while a member is off", functi
     });
   });
 
-  it('lets kubeconfigs of before work on, beside those of the hosts', async () => {
+  it('keeps earlier kubeconfigs working, beside those of the hosts', async () => {
     for (const index of [1, 2]) {
       await cluster().kubectl(['get', 'members'], { member: index });
       const { code, stderr } = await asAdmin(index, 'get', 'members');
@@ -59,7 +59,7 @@ describe("cluster: exchanging the authority's key while a member is off", functi
     await cluster().kubectl(['create', 'configmap', 'during']);
   });
 
-  it('refuses them once the former one has ended, and goes on with the others', async () => {
+  it('refuses earlier kubeconfigs once the former CA is retired, and accepts the others', async () => {
     await rotateAuthority({ kubeconfig: adminOf(2), now: true });
     for (const index of [1, 2]) {
       const refused = await cluster().tryKubectl(['get', 'members'], { member: index });
@@ -91,7 +91,7 @@ describe("cluster: exchanging the authority's key while a member is off", functi
     );
   });
 
-  it('has told each step in an Event, and a key to nobody', async () => {
+  it('records each step in an Event, and reveals no key', async () => {
     const selector = 'involvedObject.kind=Cluster,involvedObject.name=cluster';
     const { stdout } = await asAdmin(
       1,

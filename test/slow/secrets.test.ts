@@ -194,7 +194,7 @@ describe('cluster: Secrets and ConfigMaps in containers', function () {
     assert.deepEqual([await countMounts('1'), await countMounts('2')], [0, 0]);
   });
 
-  it('says that the path of files must be a directory, and starts once it is', async () => {
+  it('reports that the path of files must be a directory, and starts once it is', async () => {
     const filesAt = (where: string) => ({ files: [{ path: where, secretRef: { name: 'db' } }] });
     await cluster().apply(buildInstance('wrong', filesAt('/etc/passwd')));
     const wrong = driveMachine(cluster, 'wrong');

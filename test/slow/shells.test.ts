@@ -75,7 +75,7 @@ describe('cluster: shells in an instance, through another member', function () {
     });
   }
 
-  it('ends without a word when nobody reads on, as behind "| head"', async () => {
+  it('exits silently when its output is closed, as behind "| head"', async () => {
     const { child } = start('exec', 'far', '--', 'yes');
     child.stdout.once('data', () => child.stdout.destroy());
     assert.deepEqual(await Promise.all([text(child.stderr), once(child, 'exit')]), ['', [141, null]]);
@@ -97,7 +97,7 @@ describe('cluster: shells in an instance, through another member', function () {
     assert.deepEqual(await once(child, 'exit', { signal: AbortSignal.timeout(29_000) }), [0, null]);
   });
 
-  it('lets a kept shell work on while nobody is there, and ends it when it is closed in order', async () => {
+  it('keeps a persistent shell running without a client, and ends it when it is closed normally', async () => {
     const {
       server,
       caPem: ca,
@@ -255,7 +255,7 @@ describe('cluster: shells in an instance, through another member', function () {
     await runMuster(cluster(), ['file', 'push', '-', 'still/word'], { input: 'said' });
   });
 
-  it('writes none while its member does not know what will be mounted', async () => {
+  it('writes no file while the member does not know what will be mounted', async () => {
     const devices = { later: { type: 'disk', disk: { path: '/srv', volume: 'later' } } };
     await cluster().kubectl([
       'patch',
@@ -270,11 +270,11 @@ describe('cluster: shells in an instance, through another member', function () {
     assert.equal((await start('file', 'pull', 'still/word', '-').done()).stdout, 'said');
   });
 
-  it('pulls a file of the kernel, whose size is said to be nothing', async () => {
+  it('pulls a kernel file whose reported size is zero', async () => {
     assert.match((await start('file', 'pull', 'far/proc/version', '-').done()).stdout, /^Linux version/);
   });
 
-  it('keeps nobody waiting for a member that stands still', async () => {
+  it('times out on a stalled member', async () => {
     const { pid } = (await findMember(cluster().lab.member(2))) ?? assert.fail();
     await start('exec', 'far', '--', 'truncate', '-s', '200M', '/large').done();
     const session = start('exec', 'far', '--', 'sleep', '4320');
@@ -302,7 +302,7 @@ describe('cluster: shells in an instance, through another member', function () {
   });
 
   for (const number of [1, 2]) {
-    it(`says so when member ${number} is killed, and leaves nothing behind`, async () => {
+    it(`reports it when member ${number} is killed, and leaves nothing behind`, async () => {
       // The test before may have left a member that is still starting.
       await eventually('a way in', 60_000, async () =>
         assert.equal((await start('exec', 'far', '--', 'true').done()).code, 0),

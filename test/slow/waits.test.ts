@@ -314,7 +314,7 @@ describe('cluster: who waits for an object', function () {
     });
 
     for (const { name, message, path: target, repair } of refusals) {
-      it(`is told so, and when it is mended: ${name}`, async () => {
+      it(`reports the obstacle, and its removal: ${name}`, async () => {
         assert.match((await told.get(name)) ?? '', message);
         await arrive({ path: target, act: patch(target, repair) });
       });

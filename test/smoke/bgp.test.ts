@@ -141,7 +141,7 @@ describe('smoke: BGP, against a router of FRR', function () {
     router.dispose();
   });
 
-  it('says which password it lacks, and announces a subnet without NAT once it has that', async () => {
+  it('reports which password it lacks, and announces a subnet without NAT once it has that', async () => {
     await patch(networks, 'muster0', { ipv4: { nat: false }, bgp: { asn: 65_000, peers: [peer] } });
     await untilSessions('muster0', /"Failed".*needs the key top/);
     const metadata = { name: 'bgp-passwords', namespace: 'muster-system' };
@@ -183,7 +183,7 @@ describe('smoke: BGP, against a router of FRR', function () {
     await untilLearnt(subnet, ...ofInstance);
   });
 
-  it('goes on while the agent is dead, and keeps its session through all changes', async () => {
+  it('continues while the agent is dead, and keeps its session through all changes', async () => {
     const pid = speakerPid();
     await agent.kill();
     await untilLearnt(subnet, ...ofInstance);

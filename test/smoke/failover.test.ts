@@ -64,7 +64,7 @@ describe('smoke: a standby takes over when it has switched the leader off', func
       await writeFile(file, (await readFile(file, 'utf8')).replaceAll(await readBootId(), 'earlier'));
   }
 
-  it('is armed when both sides have agreed, each member has a device, and there is a replica', async () => {
+  it('is armed when both sides have agreed, each member has a fence device, and there is a replica', async () => {
     const { a, b } = open();
     await Promise.all([letIn(a, 'b'), letIn(b, 'a'), applyInstances(a, ['web'])]);
     await runInside(a, 'web', 'echo first >/note');
@@ -102,7 +102,7 @@ describe('smoke: a standby takes over when it has switched the leader off', func
     await assertNothingPromoted();
   });
 
-  it('nor while the host stays on, and stands by again when the link is back', async () => {
+  it('promotes nothing while the host stays on, and returns to standby when the link is back', async () => {
     const stuck = new AbortController();
     const holding = (async () => {
       while (await sleep(200, !stuck.signal.aborted))
@@ -146,7 +146,7 @@ describe('smoke: a standby takes over when it has switched the leader off', func
     assertNeverTwice(open(), 'web');
   });
 
-  it('comes back, and is armed again', async () => {
+  it('fails back, and is armed again', async () => {
     const { a, b } = open();
     await mode(a, 'demote', '--from', 'b');
     await mode(b, 'demote');

@@ -53,7 +53,7 @@ describe('smoke: copies of an image', function () {
     await waitForCopies(4);
   });
 
-  it('removes them everywhere with the image', async () => {
+  it('removes all replicas with the image', async () => {
     await muster('image delete busybox');
     await waitForCopies(0);
   });

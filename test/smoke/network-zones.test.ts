@@ -52,7 +52,7 @@ describe('smoke: zones for servers outside', function () {
     });
   const untilServed = (name: string) => untilSays(name, /created on 2 members/);
 
-  it('says which key it lacks, and serves the zone once that is there', async () => {
+  it('reports which key it lacks, and serves the zone once that is there', async () => {
     await applyNetwork(cluster(), 'fabric', {
       type: 'bridge',
       bridge: { mode: 'vxlan' },
@@ -80,13 +80,13 @@ describe('smoke: zones for servers outside', function () {
       assert(zones[0]?.includes(part), zones[0]);
   });
 
-  it('has the way back in a reverse zone', async () => {
+  it('serves PTR records in a reverse zone', async () => {
     await applyZone('0.201.10.in-addr.arpa');
     await untilServed('0.201.10.in-addr.arpa');
     assert.equal(await dig(primary(), `+short -x ${web.address}`), 'web.default.example.org.\n');
   });
 
-  it('transfers nothing without the key of that very zone, and tells instances nothing', async () => {
+  it("refuses a zone transfer without that zone's key, and answers no instance", async () => {
     for (const words of ['example.org AXFR', `${signedAs('0.201.10.in-addr.arpa_ns')} example.org AXFR`])
       assert.doesNotMatch(await dig(primary(), words), /web\.default/);
     const { stdout } = await web.runOurs(
@@ -95,7 +95,7 @@ describe('smoke: zones for servers outside', function () {
     assert.match(stdout, /NOTAUTH/);
   });
 
-  it('tells a secondary of a new instance within seconds', async () => {
+  it('notifies a secondary of a new instance within seconds', async () => {
     const [n1, n2] = [cluster().lab.member(1), cluster().lab.member(2)];
     const directory = path.join(cluster().directory, 'secondary');
     await mkdir(directory);
@@ -141,7 +141,7 @@ zone:
     await cleanUp.disposeAsync();
   });
 
-  it('serves what it had while a record is wrong, and says so', async () => {
+  it('serves what it had while a record is wrong, and reports it', async () => {
     await applyZone('example.org', { records: [{ name: 'www', type: 'A', value: 'no address' }] });
     await untilSays('example.org', /is invalid for its type/);
     assert.match(await dig(primary(), '+short www.example.org'), /web\.default/);

@@ -123,7 +123,7 @@ describe('smoke: where instances go', function () {
     await place('foreign', { placementGroup: 'theirs' }, [waits]);
   });
 
-  it('gives no member more memory to hold than it has', async () => {
+  it("does not overcommit a member's memory", async () => {
     const memory = `${Math.floor(allocatableMemoryBytes(totalmem()) / 2 ** 20)}Mi`;
     await place('large', {}, [waits, 'n1', 'n2', 'n3'], { resources: { memory } });
   });

@@ -36,7 +36,7 @@ describe('smoke: the loss of the quorum', function () {
     await assert.rejects(recover(3), /these members are running: n1 \(.*\), n2 \(/);
   });
 
-  it('is told by the doctor, with those who are missing', async () => {
+  it('is reported by doctor, with the missing members', async () => {
     await cluster().kill(member(2));
     await eventually('the finding', 30_000, () =>
       assert.rejects(
@@ -99,14 +99,14 @@ describe('smoke: the loss of the quorum', function () {
     await cluster().kubectl(['create', 'configmap', 'after'], { member: 3 });
   });
 
-  it('fills the other anew, which had the majority with the lost one', async () => {
+  it('rebuilds the replica of the member that formed a majority with the lost one', async () => {
     await cluster().lab.start(member(2));
     await waitForReplica(member(2));
     await assertServesAfter(2);
     assert.equal((await listSetAside(member(2))).length, 1);
   });
 
-  it('takes a former copy of that member for nothing but a member that has to begin anew', async () => {
+  it("treats an old copy of that member's data as a replica to rebuild", async () => {
     await stopMember(member(2));
     await rm(path.join(member(2).dataDirectory, 'dqlite'), { recursive: true });
     await copyIdentity(path.join(cluster().directory, 'n2-before'), member(2).dataDirectory);
@@ -115,7 +115,7 @@ describe('smoke: the loss of the quorum', function () {
     await assertServesAfter(2);
   });
 
-  it('lets the lost member go', async () => {
+  it('removes the lost member', async () => {
     await cluster().kubectl(['delete', 'member', 'n1', '--timeout=60s'], { member: 3 });
     assert.deepEqual(
       (await cluster().list(members, { member: 3 })).map(({ metadata }) => metadata.name),

@@ -76,7 +76,7 @@ describe('smoke: the virtual address', function () {
     assert.equal(await eventually('an answer', 15_000, () => askThere(after)), 'ok');
   });
 
-  it('may be of IPv6, in any spelling', async () => {
+  it('accepts an IPv6 address in any notation', async () => {
     for (const [index, member] of (await cluster().lab.listMembers()).entries()) {
       const own = ['ip', '-6', 'addr', 'add', `fd77:71::${index + 1}/64`, 'dev', 'eth0', 'nodad'];
       const { code, stderr } = await cluster().onHost(member, own);
@@ -110,7 +110,7 @@ describe('smoke: the virtual address', function () {
     });
   });
 
-  it('goes when nobody wants it any more', async () => {
+  it('is released when it is unset', async () => {
     const patch = JSON.stringify({ spec: { virtualAddress: null } });
     const [alive] = await holders();
     const index = Number(alive?.name.slice(1) ?? 1);

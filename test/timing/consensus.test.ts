@@ -44,7 +44,7 @@ describe('consensus, timing', function () {
     stopped.add(pid);
   }
 
-  it('writes nothing while nobody asks for anything', async () => {
+  it('writes nothing while idle', async () => {
     await Promise.all(cluster.members.map(({ consensus }) => consensus.store.readBarrier(answerLimit())));
     // The last entry may still be on its way to the followers' disks.
     const before = await waitUntilStable(
@@ -58,7 +58,7 @@ describe('consensus, timing', function () {
     assert.equal((await cluster.leader()).consensus.store.revision, revision);
   });
 
-  it('goes on without a leader whose node stands still, also on the member of that leader', async () => {
+  it('replaces a leader whose node hangs, also for clients of that member', async () => {
     const leader = await cluster.leader();
     await mustCommit(leader.consensus.store, [put('/frozen', 'before')]);
     freeze(leader);

@@ -23,7 +23,7 @@ describe('what an import makes of archives that tar has written', () => {
     '--sparse --acls --xattrs --xattrs-include=user.* --xattrs-include=security.capability --gzip',
     '--xattrs --xattrs-include=*',
   ]) {
-    it(`keeps all of files that were packed with ${flags}`, async () => {
+    it(`preserves all attributes of files that were packed with ${flags}`, async () => {
       await writeOddFiles(at('in'));
       await sh(`set -f; tar -cf archive --numeric-owner ${flags} -C in .`);
       assert.deepEqual(await attempt(), []);
@@ -38,13 +38,13 @@ describe('what an import makes of archives that tar has written', () => {
     assert.equal(await describeOddFiles(at('out/now')), await describeOddFiles(at('plain')));
   });
 
-  it('keeps a file of a terabyte small', async () => {
+  it('keeps a sparse file of a terabyte small', async () => {
     await sh('echo end | dd of=in/vast bs=1G seek=1024 status=none; tar -cSf archive --format=pax -C in .');
     await attempt();
     assert.equal(await sh('stat -c %s out/now/vast; tail -c 4 out/now/vast'), `${2 ** 40 + 4}\nend\n`);
   });
 
-  it('names what a member could not make', async () => {
+  it('names the files that a member could not create', async () => {
     await sh(`cd in; mkdir dev; mknod dev/null c 1 3; mknod disk b 8 0; mknod gone c 0 0; setfattr -n trusted.x -v 1 dev
       tar -cf ../archive --sort=name --xattrs --xattrs-include='*' .`);
     assert.deepEqual(await attempt(), ['attributes trusted.*: of /dev', 'device nodes: /disk']);

@@ -51,7 +51,7 @@ describe('host: hostagent/agent', function () {
     host.dispose();
   });
 
-  it('imports an image from a file and tells what it is', async () => {
+  it('imports an image from a file, and reports its metadata', async () => {
     const image = await eventually(
       async () =>
         (await agent.ask({
@@ -102,7 +102,7 @@ describe('host: hostagent/agent', function () {
     assert.equal(addressOf(await untilReady(name)), ipv4Address);
   });
 
-  it('leaves an instance running when it is killed, and takes it over without a restart', async () => {
+  it('leaves an instance running when the agent is killed, and adopts it without a restart', async () => {
     const before = await untilReady();
     await agent.kill();
     assert(answersPing(addressOf(before)));
@@ -143,7 +143,7 @@ describe('host: hostagent/agent', function () {
     );
   });
 
-  it('says what is missing when it cannot go on', async () => {
+  it('reports the missing dependency that blocks an instance', async () => {
     const devices = { eth0: { type: 'nic', nic: { network: 'nowhere' } } };
     await create(instances, buildPlacedInstance('lost', { devices }));
     const name = { namespace: 'default', name: 'lost' };

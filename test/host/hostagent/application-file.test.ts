@@ -26,9 +26,9 @@ describe('host: what a disk says of its application', () => {
     rmSync(rootfs, { recursive: true });
   });
 
-  it('is nothing for a system', async () => assert.equal(await find(), undefined));
+  it('is absent for a system container', async () => assert.equal(await find(), undefined));
 
-  it('is read from a file, and through no link', async () => {
+  it('is read from a regular file, and never through a symlink', async () => {
     writeFileSync(join(rootfs, 'other'), '{"Cmd":["serve"]}');
     symlinkSync(join(rootfs, 'other'), file());
     await assert.rejects(find(), /symbolic links/);
@@ -37,7 +37,7 @@ describe('host: what a disk says of its application', () => {
     assert.deepEqual((await find())?.words, ['serve']);
   });
 
-  it('is not waited for, and not read to its end', async () => {
+  it('does not block on a pipe, and is read only up to a limit', async () => {
     execFileSync('mkfifo', [file()]);
     await assert.rejects(find(), /damaged/);
     rmSync(file());

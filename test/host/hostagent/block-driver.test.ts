@@ -79,7 +79,7 @@ describe('host: hostagent: volumes that are disks', function () {
     await apply(disks(), { action: 'deleteVolume', name: received });
   });
 
-  it('leaves a replacement to the member that has the volume, when another lets go of it', async () => {
+  it("leaves a pending disk replacement to the volume's holder when another member detaches it", async () => {
     const other = { ...disks().pool, member: 'm2' };
     const both = [nameSuccessor(sent), sent];
     await using _ = { [Symbol.asyncDispose]: () => apply(disks(), { action: 'deleteVolume', name: sent }) };
@@ -92,7 +92,7 @@ describe('host: hostagent: volumes that are disks', function () {
     );
   });
 
-  it('refuses a size of which the empty tables alone could fill the pool', async () => {
+  it('refuses a size whose file system metadata alone could fill the pool', async () => {
     const sizeBytes = 900 * 1024 ** 4;
     const volume = { name: sent, from: { kind: 'nothing' } } as const;
     const refusal = /NoSpace.*request at most/;
@@ -105,7 +105,7 @@ describe('host: hostagent: volumes that are disks', function () {
     await apply(disks(), { action: 'deleteVolume', name: sent });
   });
 
-  it('leaves the draft of another member to that one', async () => {
+  it("does not remove another member's incomplete volume", async () => {
     const other = { ...disks().pool, member: 'm2' };
     writeFileSync(join(other.source, nameDraft(other, sent)), '');
     await apply(disks(), { action: 'removeLeftovers' });

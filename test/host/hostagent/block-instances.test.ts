@@ -72,7 +72,7 @@ describe('host: a container whose volumes are disks', function () {
     assert((await measureMib()) < 48);
   });
 
-  it('comes to rest with a size that it cannot have', async () => {
+  it('stops retrying a size that cannot be applied', async () => {
     await run('yes | head -c 20000000 >/large');
     await resize('16MiB');
     await change({ running: false });
@@ -80,7 +80,7 @@ describe('host: a container whose volumes are disks', function () {
     await resize('48MiB');
   });
 
-  it('goes back only once to a snapshot that its size is too small for', async () => {
+  it("restores only once a snapshot that exceeds the disk's size", async () => {
     const { uid = '' } = (await until('Stopped'))?.metadata ?? {};
     const { apiVersion, kind } = snapshots;
     const of = { kind: 'Instance', name: 'web' };
@@ -97,7 +97,7 @@ describe('host: a container whose volumes are disks', function () {
     await resize('48MiB');
   });
 
-  it('finds both again after the host was started', async () => {
+  it('finds its root disk and volume again after a host restart', async () => {
     await change({ running: false });
     await until('Stopped');
     await agent.kill();

@@ -47,7 +47,7 @@ for (const [title, memberCount] of [
     });
     after(() => stage.close());
 
-    it('starts no program for a network without any', async () => {
+    it('starts no program for a network without policies', async () => {
       stage.programs.length = 0;
       await stage.apply({ acls: [buildAcl('nobody/all', { instanceSelector: {}, ingress: {} })] });
       assert.deepEqual(stage.programs, []);
@@ -102,7 +102,7 @@ while time.time() < end: s.sendto(b"", ("${address}", 7999)); time.sleep(0.0002)
       const arrives = async (place: Party, address: string) =>
         (await countLeaks(place, address, () => undefined)) > 0;
 
-      it('holds for broadcasts, multicasts and link-local addresses', async () => {
+      it('filters broadcasts, multicasts and link-local addresses', async () => {
         await stage.apply(onlyWeb);
         for (const address of ['10.77.0.255', '255.255.255.255', 'ff02::1', cast.db.linkLocal])
           assert.deepEqual(
@@ -111,7 +111,7 @@ while time.time() < end: s.sendto(b"", ("${address}", 7999)); time.sleep(0.0002)
           );
       });
 
-      it('holds for a frame to the card that has another address in it', async () => {
+      it('filters a frame that is sent to the NIC with another IP address', async () => {
         stage.run('rival', `ip neigh replace 10.77.0.99 lladdr ${cast.db.hwaddr} dev eth0`);
         stage.run('web', `ip neigh replace 10.77.0.99 lladdr ${cast.db.hwaddr} dev eth0`);
         assert.deepEqual(
@@ -120,7 +120,7 @@ while time.time() < end: s.sendto(b"", ("${address}", 7999)); time.sleep(0.0002)
         );
       });
 
-      it('lets nobody outside pass for an instance', async () => {
+      it('lets no outside sender spoof an instance', async () => {
         stage.run('n1', 'echo 0 | tee /proc/sys/net/ipv4/conf/*/rp_filter');
         stage.run(
           'outside',
@@ -135,7 +135,7 @@ while time.time() < end: s.sendto(b"", ("${address}", 7999)); time.sleep(0.0002)
         }
       });
 
-      it('is never open while rules and sets change', async () => {
+      it('lets nothing through while rules and sets are updated', async () => {
         const version = (index: number) => ({
           addressSets: [buildAddressSet('shop/foes', [cast.rival.ipv4, `192.0.2.${index}`])],
           acls: [
@@ -156,7 +156,7 @@ while time.time() < end: s.sendto(b"", ("${address}", 7999)); time.sleep(0.0002)
         assert.equal(stage.run('n1', 'nft list sets inet').match(/set peers_/g)?.length, 1);
       });
 
-      it('ends for a sender that was allowed until now', async () => {
+      it('blocks a sender as soon as it is no longer allowed', async () => {
         await stage.apply(onlyWeb);
         await countLeaks('web', cast.db.ipv4, async () => {
           await stage.apply({
@@ -166,7 +166,7 @@ while time.time() < end: s.sendto(b"", ("${address}", 7999)); time.sleep(0.0002)
         });
       });
 
-      it('guards against the member too, and leaves an instance its DNS and DHCP', async () => {
+      it('filters traffic from the member too, but allows DNS and DHCP', async () => {
         await stage.apply({ acls: [buildAcl('shop/db', { ...app('db'), ingress: {}, egress: {} })] });
         await expectAll([
           ['n1', cast.db.ipv4, /rejected/],
@@ -181,7 +181,7 @@ while time.time() < end: s.sendto(b"", ("${address}", 7999)); time.sleep(0.0002)
         );
       });
 
-      it('closes what it guards when br_netfilter is switched off, and mends that', async () => {
+      it('fails closed when br_netfilter is switched off, and turns it on again', async () => {
         await stage.apply(onlyWeb);
         stage.run('n1', 'ip link set stage type bridge nf_call_iptables 0');
         await expectAll([
@@ -197,7 +197,7 @@ while time.time() < end: s.sendto(b"", ("${address}", 7999)); time.sleep(0.0002)
         ]);
       });
 
-      it('lets go of a card that goes over to another bridge', async () => {
+      it('removes the rules of a NIC that moves to another bridge', async () => {
         await stage.apply(onlyWeb);
         const { hwaddr } = cast.db;
         const onMember = (script: string) => stage.run(`n${Math.min(cast.db.member, memberCount)}`, script);
@@ -222,7 +222,7 @@ while time.time() < end: s.sendto(b"", ("${address}", 7999)); time.sleep(0.0002)
         }
       });
 
-      it('remembers its cards over a restart', async () => {
+      it('remembers its NICs over a restart', async () => {
         stage.restartDrivers();
         await stage.putPolicies(onlyWeb);
         await expectAll([
@@ -239,7 +239,7 @@ while time.time() < end: s.sendto(b"", ("${address}", 7999)); time.sleep(0.0002)
         ['without', none],
         ['with', onlyWeb],
       ] as const) {
-        it(`leads to a target from outside, the member, its neighbours and itself, ${kind} ACLs on the bridge`, async () => {
+        it(`forwards to a target from outside, the member, its neighbors and itself, ${kind} ACLs on the bridge`, async () => {
           await stage.apply(objects, [served(listen4, ['web']), served(listen6, ['web'])]);
           await expectAll([
             ['outside', listen4, new RegExp(`^web ${outside.ipv4}$`)],
@@ -279,7 +279,7 @@ while time.time() < end: s.sendto(b"", ("${address}", 7999)); time.sleep(0.0002)
         ]);
       });
 
-      it(`has the ACL of a target${isFar ? ' on another member' : ''} judge the client`, async () => {
+      it(`applies the ACL of a target${isFar ? ' on another member' : ''} to the client`, async () => {
         const from = [{ ipBlock: { cidr: `${outside.ipv4}/32` } }, app('db')];
         const acls = [
           buildAcl('shop/cache', { ...app('cache'), ingress: { rules: [{ action: 'Allow', from }] } }),
@@ -301,7 +301,7 @@ while time.time() < end: s.sendto(b"", ("${address}", 7999)); time.sleep(0.0002)
         ]);
       });
 
-      it('takes a client of UDP away from a target that has left', async () => {
+      it('moves a UDP flow away from a target that was removed', async () => {
         const ask = (): string =>
           stage.run(
             'outside',
@@ -316,7 +316,7 @@ s.sendto(b"", ("${listen4}", 80)); print(s.recv(99).decode())'`,
         assert.match(ask(), /^db/);
       });
 
-      it('leaves nothing behind: not of the last rule, nor with the network', async () => {
+      it('leaves no rules behind after the last policy or the network is deleted', async () => {
         await stage.apply(onlyWeb, [served(listen4, ['web'])]);
         await stage.apply(none);
         assert.doesNotMatch(

@@ -26,7 +26,7 @@ describe('host: bridges', () => {
   describeJoinedBridge(() => broker, 'vxlan', '2001:db8::');
   describeJoinedBridge(() => broker, 'external', '');
 
-  it('leave no file when their deletion is cut off just as the last piece has gone', async () => {
+  it('leave no file if their deletion is interrupted at its last step', async () => {
     const cutting: CommandRunner = {
       async run(command, signal) {
         const output = await broker.run(command, signal);
@@ -124,7 +124,7 @@ describe('host: bridges', () => {
     });
     after(() => lab[Symbol.dispose]());
 
-    it('hand out a reserved IPv6 address by DHCPv6, with the resolver and where to look for names', async () => {
+    it('hand out a reserved IPv6 address by DHCPv6, with the resolver and the search domains', async () => {
       const answer = await eventually('answer', 20_000, () =>
         Promise.resolve(lab.run('c1', `python3 -c '${solicit}'`)),
       );
@@ -171,7 +171,7 @@ describe('host: bridges', () => {
       });
     }
 
-    it('let no card pass for a tunnel of OVN, whichever address of a member it sends to', async () => {
+    it('let no NIC spoof OVN tunnel traffic to any address of a member', async () => {
       await keep({});
       const count = (port: number) => `udp dport ${port} counter`;
       lab.run('m1', `nft '${buildTunnelGuard(['192.0.2.1', '192.0.2.2']).text}'`);
@@ -194,7 +194,7 @@ describe('host: bridges', () => {
       await expectCounts(2, 2);
     });
 
-    it('tell their names to their own cards alone', () => {
+    it('answer DNS queries only from their own NICs', () => {
       const ask = 'timeout 2 busybox nslookup -type=a web.shop.muster 10.9.0.1 | grep 10.9.0.7';
       assert.deepEqual(
         [lab.succeeds('c1', ask), lab.succeeds('m2', 'ping -c1 -W2 10.9.0.1'), lab.succeeds('m2', ask)],

@@ -107,7 +107,7 @@ describe('host: hostagent: what a btrfs pool lies on', function () {
     await apply(pool, remove);
   });
 
-  it('is made in a file beside a mounted disk whose server has died, as that of a disk of Ceph may', async () => {
+  it("is created in a file although another mount's server has died", async () => {
     // In a namespace of its own: other tests run mkfs.btrfs meanwhile.
     const script = `
       mkdir behind served dead; truncate -s 8M behind/disk; mkfs.ext4 -q behind/disk >/dev/null
@@ -135,7 +135,7 @@ describe('host: hostagent: what a btrfs pool lies on', function () {
     look: (pool: PoolRef) => driver.measure(pool, signal),
   };
   for (const [occasion, notice] of Object.entries(notices))
-    it(`is mounted anew after a ${occasion}, when the kernel has given it up for a full disk below`, async () => {
+    it(`is remounted after a ${occasion}, if a full backing disk has made it read-only`, async () => {
       const below = join(test.dataDir, `below-${occasion}`);
       mkdirSync(below);
       run('mount', '-t', 'tmpfs', '-o', 'size=320m', 'tmpfs', below);
@@ -168,7 +168,7 @@ describe('host: hostagent: what a btrfs pool lies on', function () {
       run('umount', '--lazy', below);
     });
 
-  it('works on while the disk below its file is full, if it has taken its room at once', async () => {
+  it('keeps working on a full backing disk if its file is preallocated', async () => {
     const below = join(test.dataDir, 'ext4');
     mkdirSync(below);
     run('mkfs.ext4', '-q', '-m', '0', `${below}.disk`, '800M');
@@ -191,7 +191,7 @@ describe('host: hostagent: what a btrfs pool lies on', function () {
     run('umount', '--lazy', below);
   });
 
-  it('gives the same room to only one of two that take it at once', async () => {
+  it('lets only one of two concurrent pools preallocate the same free space', async () => {
     const below = join(test.dataDir, 'narrow');
     run('mount', '--mkdir', '-t', 'tmpfs', '-o', 'size=600m', 'tmpfs', below);
     const settings = { btrfs: { preallocate: true } };
@@ -202,14 +202,14 @@ describe('host: hostagent: what a btrfs pool lies on', function () {
     run('umount', '--lazy', below);
   });
 
-  it('says which size it needs at least', async () => {
+  it('reports its minimum size', async () => {
     await assert.rejects(
       apply(build('tiny'), { ...create, sizeBytes: 2 ** 20 }),
       /needs a size of at least 256MiB/,
     );
   });
 
-  it('is not made anew when its file is gone, and not taken for another one’s', async () => {
+  it("is not recreated when its file is gone, and does not use another pool's file", async () => {
     const [pool, other] = [build('gone'), build('other')];
     await apply(pool, create);
     await apply(other, create);
@@ -227,7 +227,7 @@ describe('host: hostagent: what a btrfs pool lies on', function () {
     await apply(other, remove);
   });
 
-  it('finishes a file that is half made', async () => {
+  it('completes a partly created loop file', async () => {
     const pool = build('half');
     const draft = `${pool.source}.new-${pool.uid}`;
     for (const steps of [[create, remove], [remove]]) {
@@ -244,7 +244,7 @@ describe('host: hostagent: what a btrfs pool lies on', function () {
     assert.equal(readFileSync(`${pool.source}.new`, 'utf8'), 'not ours');
   });
 
-  it('deletes a volume that is a plain folder, as one from a backup is', async () => {
+  it('deletes a volume that is a plain directory, as one from a backup is', async () => {
     const pool = build('plain');
     await apply(pool, create);
     mkdirSync(join(pools, 'plain/instances/default_web_1/rootfs'), { recursive: true });
@@ -253,7 +253,7 @@ describe('host: hostagent: what a btrfs pool lies on', function () {
     await apply(pool, remove);
   });
 
-  it('does not call a volume deleted that the kernel holds on to', async () => {
+  it('does not report a volume as deleted while the kernel still holds it', async () => {
     const pool = build('held');
     await apply(pool, create, createVolume('default_web_1'));
     run('btrfs', 'subvolume', 'set-default', join(pools, 'held/instances/default_web_1'));
@@ -277,7 +277,7 @@ describe('host: hostagent: what a btrfs pool lies on', function () {
     await apply(pool, remove);
   });
 
-  it('tells the space of a volume from the first limit on, and nothing of a folder in it', async () => {
+  it("reports a volume's usage once any limit is set, and none for a directory in it", async () => {
     const [pool, place, name] = [build('space'), join(pools, 'space'), 'default_web_1'];
     const mebibyte = 1024 * 1024;
     await apply(pool, create, createVolume(name), createVolume('default_web_2'));
@@ -303,7 +303,7 @@ describe('host: hostagent: what a btrfs pool lies on', function () {
     );
   });
 
-  it('unpacks an image once, and volumes are there without it', async () => {
+  it('unpacks an image once, and keeps its volumes after the image is removed', async () => {
     const pool = build('clones');
     await apply(pool, create, createVolume('default_web_1'));
     renameSync(test.image, `${test.image}.away`);
@@ -366,7 +366,7 @@ describe('host: hostagent: what a btrfs pool lies on', function () {
     await apply(pool, remove);
   });
 
-  it('refuses a folder that is not on btrfs, and takes one that is', async () => {
+  it('refuses a directory that is not on btrfs, and takes one that is', async () => {
     const ground = build('ground');
     await apply(ground, create);
     const pool = build('folder', join(pools, 'ground', 'mine'));
@@ -392,7 +392,7 @@ describe('host: hostagent: what a btrfs pool lies on', function () {
       rmSync(file());
     });
 
-    it('is left alone when it holds something, known or not', async () => {
+    it('leaves a disk alone that has any content, recognized or not', async () => {
       const pool = build('disk', disk);
       run('mkfs.ext4', '-q', disk);
       await assert.rejects(apply(pool, create), /it contains ext4/);
@@ -401,7 +401,7 @@ describe('host: hostagent: what a btrfs pool lies on', function () {
       run('dd', 'if=/dev/zero', `of=${disk}`, 'bs=1M', 'count=4', 'status=none');
     });
 
-    it('is formatted when it is empty, found by what it holds, and free again afterwards', async () => {
+    it('formats an empty disk, finds it by its content, and wipes it on deletion', async () => {
       const pool = build('disk', `/dev/shm/muster-disk-${process.pid}`);
       run('ln', '-s', disk, pool.source);
       await apply(pool, create, createVolume('default_web_1')).finally(() => rmSync(pool.source));
@@ -424,7 +424,7 @@ describe('host: hostagent: what a btrfs pool lies on', function () {
       await apply(pool, remove);
     });
 
-    it('is free afterwards although it was held a moment longer, as by a container that starts', async () => {
+    it('wipes the disk although a starting container has held it briefly', async () => {
       const pool = build('disk', disk);
       await apply(pool, create);
       const holder = spawn('unshare', [

@@ -46,12 +46,12 @@ describe('host: hostagent/storage/copy-files', function () {
     await copying;
   }
 
-  it('does without a file that goes meanwhile', () => copyWhile('rm tree/small'));
+  it('skips a file that is deleted during the copy', () => copyWhile('rm tree/small'));
 
-  it('takes no part for the whole when the tree is deleted meanwhile', () =>
+  it('fails if the tree is deleted during the copy', () =>
     assert.rejects(copyWhile('mv tree old; rm -r old/*'), /was deleted while it was copied/));
 
-  it('takes no part for the whole when cp is killed after a file went', () =>
+  it('fails if cp is killed after a file has vanished', () =>
     assert.rejects(copyWhile('rm tree/small; prlimit --pid "$1" --fsize=4096 --core=0'), /cp ended with/));
 
   it('corrects a first pass that saw another directory under the same name', async () => {

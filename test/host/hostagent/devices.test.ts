@@ -138,7 +138,7 @@ describe('host: devices', function () {
     tenants.host.dispose();
   });
 
-  it('a folder of the host comes while the instance runs, and goes again', async () => {
+  it('attaches and detaches a host directory while the instance runs', async () => {
     await plug('films', disk('/srv/films', join(share, 'films')));
     await untilSays(['cat', '/srv/films/one.txt'], 'a film');
     await plug('films', null);
@@ -146,7 +146,7 @@ describe('host: devices', function () {
     assert.equal((await untilReady()).status?.pid, web.pid);
   });
 
-  it('what is read-only stays so, whatever root inside does', async () => {
+  it("keeps a read-only mount read-only against the container's root", async () => {
     await plug('all', disk('/srv/all', share, { readOnly: true }));
     await untilSays(['cat', '/srv/all/films/one.txt'], 'a film');
     assert.match(tries('mount', '-o', 'remount,bind,rw', '/srv/all'), /^failed/);
@@ -155,7 +155,7 @@ describe('host: devices', function () {
     await untilSays(['ls', '/srv/all'], '');
   });
 
-  it('root inside is nobody there, unless it is said that it is root', async () => {
+  it("maps the container's root to nobody in a host directory, unless IDs are shifted", async () => {
     await plug('all', disk('/srv/all', share));
     await untilSays(['cat', '/srv/all/films/one.txt'], 'a film');
     assert.equal(tries('touch', '/srv/all/by-nobody'), '');
@@ -168,7 +168,7 @@ describe('host: devices', function () {
     await untilSays(['ls', '/srv/all'], '');
   });
 
-  it('a link that somebody made in a folder leads nowhere', async () => {
+  it('follows no symlink that was planted in a host directory', async () => {
     await plug('out', disk('/srv/out', join(share, 'escape')));
     assert.match(await untilRefused('Failed'), /it leads through a link/);
     await plug('out', disk('/srv/out', join(share, '..', 'records')));
@@ -261,7 +261,7 @@ describe('host: devices', function () {
     assert(!existsSync(at('outside/pool')));
   });
 
-  it('one that cannot be had holds up no other', async () => {
+  it('attaches the other devices although one fails', async () => {
     const gone = { type: 'disk', disk: { path: '/a/gone', volume: 'gone' } };
     const devices = {
       gone,
@@ -275,7 +275,7 @@ describe('host: devices', function () {
     await untilReady();
   });
 
-  it('a tmpfs holds as much as it may, and root inside makes it no larger', async () => {
+  it("enforces the size of a tmpfs, also against the container's root", async () => {
     await plug('scratch', disk('/scratch', 'tmpfs:', { size: '1Mi' }));
     await untilSays(['touch', '/scratch/a'], '');
     await untilSays(['df', '-k', '/scratch'], / 1024 /);
@@ -283,7 +283,7 @@ describe('host: devices', function () {
     assert.match(tries('dd', 'if=/dev/zero', 'of=/scratch/a', 'bs=1M', 'count=2'), /No space left/);
   });
 
-  it('what is given once more, after a step that was cut off, is there once', () => {
+  it('attaches a device only once when an interrupted step is repeated', () => {
     const program = fileURLToPath(new URL('../../../build/muster-plug', import.meta.url));
     const pid = `${web.pid}`;
     const gifts = [
@@ -307,7 +307,7 @@ describe('host: devices', function () {
     await untilReady();
   });
 
-  it('a node that is not required comes and goes with that of the host', async () => {
+  it("adds and removes an optional device node together with the host's", async () => {
     await plug('modem', {
       type: 'unix-char',
       unixDevice: { source: fleeting, path: '/dev/modem', required: false },
@@ -320,7 +320,7 @@ describe('host: devices', function () {
     await plug('modem', null);
   });
 
-  it('hardware has to be allowed, and to be there', async () => {
+  it('refuses hardware that is not granted or not present', async () => {
     await patch('web', {
       devices: { key: { type: 'usb', usb: { vendorId: '1050' } }, trust: { type: 'tpm' } },
     });
@@ -331,7 +331,7 @@ describe('host: devices', function () {
     await untilReady();
   });
 
-  it('a folder may be missing, and may come with its mounts, which are read-only with it', async () => {
+  it('accepts a missing optional directory, and makes the submounts of a read-only one read-only', async () => {
     const below = join(share, 'below');
     const unmount = await mountSmallDisk(below, 1);
     chmodSync(below, 0o777);
@@ -348,7 +348,7 @@ describe('host: devices', function () {
     await unmount();
   });
 
-  it('what the host mounts later appears inside only where that is asked for, and nothing passes back', async () => {
+  it('propagates later host mounts only on request, and never back to the host', async () => {
     const media = join(share, 'media');
     const unmount = await mountSmallDisk(media, 1);
     try {
@@ -371,7 +371,7 @@ describe('host: devices', function () {
     }
   });
 
-  it('proxies join streams and datagrams either way, and name the client', async () => {
+  it('proxies between TCP and UDP in both directions, and passes on the client address', async () => {
     const first = proxy('tcp:127.0.0.1:8082', 'unix:@one');
     // In and out of the instance, one after the other, to where it is sent back.
     const devices = {
@@ -420,7 +420,7 @@ describe('host: devices', function () {
     assert.equal(tenants.within(one, 'cat', '/sys/class/net/eth0/tx_queue_len'), '77\n');
   });
 
-  it('a limit below what a tmpfs holds says so where the kernel refuses it, and holds after a restart', async () => {
+  it('reports a memory limit below the usage of a tmpfs if the kernel refuses it, and applies it after a restart', async () => {
     const devices = { ballast: disk('/ballast', 'tmpfs:', { size: '64Mi' }) };
     const full = await tenants.startInstance('blue', 'full', {
       devices,
@@ -439,7 +439,7 @@ describe('host: devices', function () {
     assert.equal(Number(readCgroupFile(status?.pid ?? 0, ...files)), 32 * 1024 ** 2);
   });
 
-  it('the root disk is held to a rate', async () => {
+  it('limits the I/O rate of the root disk', async () => {
     await plug('root', { type: 'disk', disk: { path: '/', pool: 'default', writeLimit: '1MiB' } });
     await eventually(
       () => readCgroupFile(web.pid, 'blkio.throttle.write_bps_device', 'io.max'),
@@ -476,7 +476,7 @@ describe('host: devices', function () {
     );
   });
 
-  it('a proxy whose process ends is there again in a moment', async () => {
+  it('restarts a proxy whose process has exited', async () => {
     await plug('web', proxy('tcp:127.0.0.1:8080', 'tcp:127.0.0.1:80'));
     const untilServed = () =>
       eventually(
@@ -493,7 +493,7 @@ describe('host: devices', function () {
     assert.equal((await untilReady()).status?.pid, web.pid);
   });
 
-  it('a proxy takes a Unix socket of the host, and datagrams', async () => {
+  it('proxies a Unix socket of the host, and datagrams', async () => {
     const socket = join(share, 'web.sock');
     await plug('web', proxy(`unix:${socket}`, 'tcp:127.0.0.1:80'));
     // A bare host has no curl.
@@ -555,7 +555,7 @@ describe('host: devices', function () {
     await untilExists(socket, false);
   });
 
-  it('all of them are there again after a reboot, also one of its own', async () => {
+  it('restores all devices after a restart, and after a reboot from inside', async () => {
     const look = ['sh', '-c', 'df -k /scratch; stat -c %t:%T /dev/nothing'];
     tenants.host.run('nsenter', '-t', `${web.pid}`, '-p', '-U', '-m', '-r', '/bin/busybox', 'reboot', '-f');
     await untilReady(({ status }) => status?.pid !== undefined && status.pid !== web.pid);
@@ -567,7 +567,7 @@ describe('host: devices', function () {
     await untilSays(look, / 1024 [^]*\n1:3$/);
   });
 
-  it('containers run inside where that is allowed, and nowhere else', async () => {
+  it('runs nested containers only if nesting is granted', async () => {
     const contain = ['unshare', '-U', '-r', '-m', '-p', '-f', '--mount-proc', '/bin/busybox', 'ps'] as const;
     assert.match(tries(...contain), /^failed/);
     const security = { nesting: true };
@@ -577,7 +577,7 @@ describe('host: devices', function () {
     assert.match(await untilRefused('NotAllowed', 'nest', 'red'), /does not allow red\/nest nesting/);
   });
 
-  it('root inside is root of the host where that is allowed, and still has no disk of it', async () => {
+  it("runs a privileged container if that is granted, without access to the host's disks", async () => {
     const security = { privileged: true };
     await tenants.createInstance('red', 'boss', { security });
     assert.match(
@@ -613,7 +613,7 @@ describe('host: devices', function () {
     assert.match(tenants.within(seeded, 'stat', '-c', '%u %a', `${directory}/user-data`), /^0 600$/m);
   });
 
-  it('an instance is ready when something in it listens, and a command in it says so', async () => {
+  it('reports an instance as ready once its TCP and exec probes pass', async () => {
     await tenants.createInstance('blue', 'server', { readiness: { port: 8_080 } });
     assert.match(
       await untilRefused('NotListening', 'server'),
@@ -629,7 +629,7 @@ describe('host: devices', function () {
     await tenants.until('blue', 'server', ({ status }) => isTrue(status, 'Ready'));
   });
 
-  it('what an instance has of the host is gone from the host’s own mounts', () => {
+  it("leaves none of an instance's mounts in the host's mount table", () => {
     assert(!readFileSync('/proc/self/mounts', 'utf8').includes(share));
   });
 });

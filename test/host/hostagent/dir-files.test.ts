@@ -26,7 +26,7 @@ const describeFiles = `find . -printf '%p %y %m %U:%G %n %T@\\n' | sort; grep -r
 describe('host: hostagent: the files of a volume on dir', function () {
   this.timeout(60_000);
 
-  it('leave no empty folder of a pool whose removal was cut off, unless a person has named it', async () => {
+  it('leave no empty pool directory after an interrupted removal, unless the user chose that directory', async () => {
     using stack = new DisposableStack();
     const test = stack.adopt(await createTestHost('emptied'), (one) => one.dispose());
     const commands = stack.adopt(createCommandBroker(silentLogger), (one) => one.close());
@@ -40,7 +40,7 @@ describe('host: hostagent: the files of a volume on dir', function () {
   });
 
   for (const isShared of [false, true]) {
-    it(`stay in a restore only if they are as they were, and go without those of others (${isShared ? 'shared' : 'own'} ids)`, async () => {
+    it(`are kept by a restore only if unchanged, and deleted without affecting others (${isShared ? 'shared' : 'own'} ids)`, async () => {
       using stack = new DisposableStack();
       const test = stack.adopt(await createTestHost('restore'), (one) => one.dispose());
       const commands = stack.adopt(createCommandBroker(silentLogger), (one) => one.close());

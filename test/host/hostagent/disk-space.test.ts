@@ -32,7 +32,7 @@ describe('host: hostagent: the space of root disks', function () {
     rmSync(directory, { recursive: true });
   });
 
-  it('is that of a file system of its own, and unknown of a plain folder', async () => {
+  it('is reported for a disk with its own file system, and unknown for a plain directory', async () => {
     const spaces = await createSpaceReader(
       broker,
       systemClock,
@@ -41,7 +41,7 @@ describe('host: hostagent: the space of root disks', function () {
     assert.deepEqual([...spaces], [[mounted, space]]);
   });
 
-  it('is told of other pools while one hangs, which is asked only once', async () => {
+  it('is reported for other pools while one hangs, which is queried only once', async () => {
     mkdirSync(rootIn('content'), { recursive: true });
     const disk = await mountHangingDisk(join(directory, 'content'), join(directory, 'hanging'));
     let runs = 0;

@@ -84,7 +84,7 @@ describe('host: hostagent drivers', function () {
     image: volumeImage(),
   }));
 
-  it('dir gives a volume to the containers’ own users', async () => {
+  it("dir makes the container's ID range the owner of a volume", async () => {
     const { host } = open();
     const pool: PoolRef = { name: 'owners', uid: 'p2', source: join(host.places.pools, 'owners') };
     const volume = { name: 'default_web_1', from: fromImage() };
@@ -207,7 +207,7 @@ describe('host: hostagent drivers', function () {
     });
   }
 
-  it('dir lets no image say whom the folder of its volume belongs to', async () => {
+  it("dir ignores the owner that an image sets on the volume's directory", async () => {
     const { host, test } = open();
     const tree = join(test.dataDir, 'tree');
     mkdirSync(join(tree, 'rootfs'), { recursive: true });
@@ -241,7 +241,7 @@ describe('host: hostagent drivers', function () {
     assert.equal(readFileSync(join(source, 'letter.txt'), 'utf8'), 'keep me');
   });
 
-  it('dir removes what a step that was cut off left', async () => {
+  it('dir removes the leftovers of an interrupted step', async () => {
     const { host } = open();
     const pool: PoolRef = { name: 'cut', uid: 'p4', source: join(host.places.pools, 'cut') };
     await host.storage.dir.apply(pool, { action: 'createPool' }, signal);
@@ -369,7 +369,7 @@ describe('host: hostagent drivers', function () {
       },
     }));
 
-    it('lxc goes on where it was killed after it made the directory', async () => {
+    it('lxc resumes a creation that was killed after the directory was created', async () => {
       const { instances, places } = open().host;
       const spec = { ...buildSpec(), name: 'default_cut', uid: 'i3' };
       mkdirSync(join(places.instances, spec.name));
@@ -383,7 +383,7 @@ describe('host: hostagent drivers', function () {
       assert.equal(await instances.observe(spec.name, signal), undefined);
     });
 
-    it('lxc takes no other folder for an instance', async () => {
+    it('lxc does not mistake another directory for an instance', async () => {
       const { instances, places } = open().host;
       mkdirSync(join(places.instances, 'lost+found'));
       assert.deepEqual(await instances.list(signal), []);
@@ -391,7 +391,7 @@ describe('host: hostagent drivers', function () {
     });
 
     for (const damage of ['', '{"spec":', '\0\0\0\0', '{}', 'null']) {
-      it(`lxc finds what runs though its state is ${JSON.stringify(damage)}`, async () => {
+      it(`lxc finds a running container although its state file is ${JSON.stringify(damage)}`, async () => {
         const spec = { ...buildSpec(), name: 'default_hurt', uid: 'i4' };
         const before = open().host.instances;
         await before.apply({ action: 'define', spec }, signal);
@@ -415,7 +415,7 @@ describe('host: hostagent drivers', function () {
       });
     }
 
-    it('lxc never takes a container for stopped that reboots', async () => {
+    it('lxc never reports a rebooting container as stopped', async () => {
       const { instances } = open().host;
       const spec = { ...buildSpec(), name: 'default_reboot', uid: 'i5' };
       await instances.apply({ action: 'define', spec }, signal);
@@ -443,7 +443,7 @@ describe('host: hostagent drivers', function () {
       await instances.apply({ action: 'delete', name: spec.name }, signal);
     });
 
-    it('lxc has a container boot again with the devices that it has by then, and tells its limits', async () => {
+    it('lxc reboots a container with its current devices, and reports its limits', async () => {
       const { instances } = open().host;
       const spec = { ...buildSpec(), name: 'default_again', uid: 'i7' };
       const { spec: device, attachments } = testNic;
@@ -473,7 +473,7 @@ describe('host: hostagent drivers', function () {
       await instances.apply({ action: 'delete', name: spec.name }, signal);
     });
 
-    it('lxc sees that the process of a proxy has ended, which no restart of ours and no boot does to it', async () => {
+    it('lxc detects that a proxy has exited, and keeps proxies running across restarts and reboots', async () => {
       const { host, test } = open();
       const { instances } = host;
       const name = 'default_proxied';
@@ -554,7 +554,7 @@ describe('host: hostagent drivers', function () {
       await instances.apply({ action: 'delete', name }, signal);
     });
 
-    it('lxc freezes what has to be still, for so long at most, and no longer than somebody lets it run', async () => {
+    it('lxc freezes a container temporarily, until a timeout or an explicit resume', async () => {
       const { instances } = open().host;
       const spec = { ...buildSpec(), name: 'default_still', uid: 'i9' };
       await instances.apply({ action: 'define', spec }, signal);
@@ -589,7 +589,7 @@ describe('host: hostagent drivers', function () {
       await instances.apply({ action: 'delete', name: spec.name }, signal);
     });
 
-    it('lxc ends a container that does nothing but boot', async () => {
+    it('lxc stops a container that is in a reboot loop', async () => {
       const { host } = open();
       const own = { ...volume(), name: 'default_loop_1' };
       await host.storage.dir.apply(pool(), { action: 'createVolume', volume: own }, signal);
@@ -647,7 +647,7 @@ describe('host: hostagent drivers', function () {
       await host.instances.apply({ action: 'delete', name }, signal);
     });
 
-    it('lxc lets a container make only so many cgroups, whose memory is the host’s', async () => {
+    it('lxc limits the number of cgroups that a container can create', async () => {
       const { host } = open();
       const own = { ...volume(), name: 'default_many_1' };
       await host.storage.dir.apply(pool(), { action: 'createVolume', volume: own }, signal);
@@ -672,7 +672,7 @@ describe('host: hostagent drivers', function () {
       assert.ok(made > 2_000 && made <= 2_048, `it has made ${made}`);
     });
 
-    it('lxc starts a volume of an earlier release, which has the ids that all had', async () => {
+    it('lxc starts a volume of an earlier release, which has the shared ID range', async () => {
       const { host, test } = open();
       const old = { ...volume(), name: 'default_old_1' };
       await host.storage.dir.apply(pool(), { action: 'createVolume', volume: old }, signal);

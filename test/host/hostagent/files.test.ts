@@ -106,7 +106,7 @@ describe('host: files of a container', function () {
         assert.deepEqual([error, rest?.equals(content)], [0, true]);
       });
 
-      it('leaves the old file where the new one does not come whole', async () => {
+      it('keeps the old file if an upload is incomplete', async () => {
         assert(host.instances.files !== undefined);
         const gone = new AbortController();
         const put = { action: 'put', path: '/srv/deep/letter', owner, makesParents: false } as const;
@@ -203,7 +203,7 @@ describe('host: files of a container', function () {
         await ended;
       });
 
-      it('takes and gives trees as tar has them', async () => {
+      it('uploads and downloads directory trees as tar archives', async () => {
         const tree = join(test.dataDir, `tree-${state}`);
         const long = 'long-'.repeat(45);
         mkdirSync(join(tree, 'a', long, long), { recursive: true });
@@ -254,7 +254,7 @@ describe('host: files of a container', function () {
         assert.match(listed, /^-rw------- 3\/4 .*\/passwd$/m);
       });
 
-      it('refuses an archive that leads out, is cut off or is none', async () => {
+      it('refuses an archive that escapes its directory, is truncated or is malformed', async () => {
         const unpack = { action: 'unpack', path: '/srv/bad' } as const;
         const out = execFileSync('tar', ['c', '-P', '--transform=s,.*,../../escaped,', '/etc/hostname'], {
           stdio: 'pipe',

@@ -137,7 +137,7 @@ describe('host: firewalls of others', function () {
     assert.equal(await check('iifname "muster_wg*"'), '');
   });
 
-  it('reads the rules once for many looks', async () => {
+  it('reads the ruleset once for many checks', async () => {
     let count = 0;
     const counting: CommandRunner = {
       run(...args) {

@@ -100,7 +100,7 @@ describe('host: what is forwarded to an instance', function () {
     tenants.host.dispose();
   });
 
-  it('routes subnets to a card, which may send from those and no others', async () => {
+  it('routes subnets to a NIC, which may send from those and no others', async () => {
     for (const own of ['192.0.2.5/32', '192.0.2.99/32', '2001:db8:1::5/128'])
       tenants.within(web, 'ip', 'addr', 'add', own, 'dev', 'lo');
     await untilFetches(far, '192.0.2.5', `80 ${far.address}`);
@@ -116,7 +116,7 @@ describe('host: what is forwarded to an instance', function () {
     await untilFetches(far, '10.91.172.222', `80 ${far.address}`);
   });
 
-  it('gives the host’s end its name, and packets their priority', () => {
+  it('sets the name of the host-side interface, and the packet priority', () => {
     assert.match(tenants.host.run('ip', 'link', 'show', 'veth-web'), /master muster0/);
     tenants.host.run(
       'nft',
@@ -153,7 +153,7 @@ describe('host: what is forwarded to an instance', function () {
     });
   }
 
-  it('passes a range of ports on to as many, or to one', async () => {
+  it('forwards a port range to a range of the same size, or to one port', async () => {
     await plug(proxy('tcp:0.0.0.0:8000-8001', 'tcp:127.0.0.1:80-81'));
     await untilFetches(far, '10.91.173.1:8000', '80 127.0.0.1');
     await untilFetches(far, '10.91.173.1:8001', '81 127.0.0.1');
@@ -170,7 +170,7 @@ describe('host: what is forwarded to an instance', function () {
     );
   });
 
-  it('keeps the client’s address with nat, and takes nothing that only passes through', async () => {
+  it("keeps the client's address with nat, and does not capture routed traffic", async () => {
     await plug(proxy('tcp:0.0.0.0:8000-8001', `tcp:${address}:80-81`, true));
     await untilFetches(far, '10.91.173.1:8001', `81 ${far.address}`);
     await untilFetches(web, '10.91.172.1:8000', `80 ${address}`);
@@ -212,7 +212,7 @@ describe('host: what is forwarded to an instance', function () {
       },
     });
 
-  it('refuses nat to an address that a card reserves while a neighbour has it', async () => {
+  it('refuses nat to an address that a NIC reserves while a neighbour has it', async () => {
     const near = await tenants.startInstance('blue', 'near', {
       devices: { eth0: nicInfo({ network: 'muster1' }) },
     });
@@ -229,7 +229,7 @@ describe('host: what is forwarded to an instance', function () {
     ['all else is well', {}],
     ['no other change is carried out', { denied: proxy('tcp:0.0.0.0:9', 'tcp:127.0.0.1:9') }],
   ] as const) {
-    it(`ends nat to an address that the card gives up while ${when}`, async () => {
+    it(`removes nat to an address that the NIC releases while ${when}`, async () => {
       await aimAt(far.address);
       await untilHost('nft list ruleset', (said) => said.includes(`8600 : ${far.address} `));
       await patch('red', 'far', { devices: { ...others, eth0: { nic: { ipv4Address: null } } } });
@@ -251,7 +251,7 @@ describe('host: what is forwarded to an instance', function () {
     await untilHost('nft list ruleset', (said) => said.includes('8000 : fd42:172::10 . 80'));
   });
 
-  it('ends a route with its grant, or when it is not asked for any more, and nat with the instance', async () => {
+  it('removes a route with its grant or its setting, and nat with the instance', async () => {
     const spec = { grants: [{ instances: ['*'], routes: ['192.0.2.0/24'] }] };
     await tenants.agent.ask({
       verb: 'patch',

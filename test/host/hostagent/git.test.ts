@@ -72,7 +72,7 @@ describe('hostagent/git', () => {
       return true;
     });
 
-  it('reads the manifests of a folder, and who wrote them', async () => {
+  it("reads the manifests of a directory, and the commit's author", async () => {
     const files = { 'a/x.yaml': 'ä: 1', 'a/b/y.json': '', 'a/.z.yaml': '', 'a/README': '', 'ab/x.yaml': '' };
     const id = await repository.commit(files, 'Add \u001b[31mit\n\nAnd why.');
     assert.deepEqual(await fetch({ path: 'a' }), {
@@ -138,7 +138,7 @@ describe('hostagent/git', () => {
     assert.equal((await fetch({ url: modern.url }))?.commit.id, id);
   });
 
-  it('logs in over HTTPS, trusts the authority of the Secret alone, and tells no password', async () => {
+  it("logs in over HTTPS, trusts only the Secret's CA, and reveals no password", async () => {
     const pki = await createTestPki();
     const { certPem, keyPem } = await pki.issueMember('localhost');
     await using secure = await startGitServer({ tls: { cert: certPem, key: keyPem } });
@@ -196,7 +196,7 @@ describe('hostagent/git', () => {
     }
   });
 
-  it('takes what a named key of SSH or GnuPG has signed, and nothing else', async () => {
+  it('accepts only commits signed by a listed SSH or GnuPG key', async () => {
     const [ann, eve] = [await makeSshKey(inRoot('ann')), await makeSshKey(inRoot('eve'))];
     const env = { PATH: process.env['PATH'], HOME: server.root };
     const makePgpKey = async (name: string): Promise<string> => {
@@ -256,7 +256,7 @@ describe('hostagent/git', () => {
     await refuses(fetch({ path: 'live' }), 'CommitRefused', /lstat live\/gone\.yaml: no such file/);
   });
 
-  it('says so where the host has nothing to build a kustomization with', async () => {
+  it('reports that the host has no program to build a kustomization', async () => {
     await repository.commit({ 'kustomization.yaml': '' });
     builders.splice(0, 1, '/nowhere/kustomize');
     await refuses(fetch(), 'Misconfigured', /neither kustomize nor kubectl/).finally(() =>
@@ -288,7 +288,7 @@ describe('hostagent/git', () => {
     assert(!server.requests.includes('/remote.yaml'));
   });
 
-  it('follows no link and no submodule, and says so', async () => {
+  it('follows no link and no submodule, and reports it', async () => {
     const id = await repository.commit({ 'a/x.yaml': '', 'b/x.yaml': '' });
     await symlink('/etc/passwd', path.join(repository.directory, 'a/link.yaml'));
     await repository.commit({});
@@ -298,7 +298,7 @@ describe('hostagent/git', () => {
     await refuses(fetch({ path: 'b' }), 'CommitRefused', /b\/module is a submodule/);
   });
 
-  it('ends at its limits', async () => {
+  it('fails for a repository that exceeds the limits', async () => {
     const commitTree = async (tree: string) =>
       repository.git(['update-ref', 'HEAD', await repository.git(['commit-tree', '-m', 'Grow', tree])]);
     await repository.commit({ 'a.yaml': Buffer.alloc(5 * 2 ** 20, '#') });
@@ -320,7 +320,7 @@ describe('hostagent/git', () => {
     await refuses(fetch(), 'FetchFailed', /larger than 64 MiB/);
   });
 
-  it('asks no server that is neither public nor named', async () => {
+  it('contacts no private server that is not explicitly allowed', async () => {
     const { port } = new URL(server.url);
     const hosts = [
       '127.0.0.1',
@@ -355,7 +355,7 @@ describe('hostagent/git', () => {
     assert.equal(server.requests.length, 1);
   });
 
-  it('runs git without rights, and ends it when nobody waits any more', async () => {
+  it('runs git unprivileged, and kills it when the call is aborted', async () => {
     server.intercept = () => true;
     const stop = new AbortController();
     const fetching = fetch({}, {}, stop.signal);

@@ -70,7 +70,7 @@ describe('host: the guard of run leases', function () {
     await untilHeld('Frozen', pid);
   });
 
-  it('is started again when somebody kills it, and ends with the last lease', async () => {
+  it('restarts the guard when it is killed, and stops it with the last lease', async () => {
     const first = findGuard();
     assert(first > 0);
     process.kill(first, 'SIGKILL');

@@ -75,7 +75,7 @@ describe('host: a virtual machine', () => {
     await memoryOf(there).receive(name, { open, report: () => undefined }, signal);
   }
 
-  it('stands still until the last of two copies has ended', async () => {
+  it('keeps a VM paused until the last of two copies has ended', async () => {
     await here.desired();
     const [endFirst, endSecond] = [await beginCopy(), await beginCopy()];
     assert.deepEqual([await endFirst(), await here.readStatus()], [true, 'paused']);
@@ -83,7 +83,7 @@ describe('host: a virtual machine', () => {
     assert.deepEqual([await endSecond(), await here.readStatus()], [true, 'running']);
   });
 
-  it('goes on when a copy has had its time', async () => {
+  it('resumes a VM when a copy times out', async () => {
     await here.desired();
     const end = await beginCopy(50);
     await eventually(here.readStatus, (status) => status === 'running');
@@ -106,14 +106,14 @@ describe('host: a virtual machine', () => {
     });
   }
 
-  it('stays frozen after a copy during which that was wished', async () => {
+  it('keeps a VM frozen if that was requested during a copy', async () => {
     await here.desired();
     const end = await beginCopy();
     await here.desired({}, { isFrozen: true });
     assert.deepEqual([await end(), await here.readStatus()], [true, 'paused']);
   });
 
-  it('has its time to shut down after a copy, and no more for each further one', async () => {
+  it('grants the shutdown timeout once after a copy, and not again for further copies', async () => {
     await here.desired();
     const end = await beginCopy();
     const stop = () => here.desired({}, { isRunning: false, stopGraceMs: 2_000 });
@@ -141,7 +141,7 @@ describe('host: a virtual machine', () => {
     assert.equal((await here.observe())?.state, 'Stopped');
   });
 
-  it('is woken on neither side of a move by a host that shuts down', async () => {
+  it('is not resumed on either side of a move by a host shutdown', async () => {
     await here.desired();
     await sendOver();
     for (const [{ driver, observe, places }, move] of [
@@ -175,14 +175,14 @@ describe('host: a virtual machine', () => {
     assert((await readdir(here.rootfs)).includes('memory.json'));
   });
 
-  it('is saved again after a try that was cut off at its very end', async () => {
+  it('saves its memory again after an attempt that was interrupted at its end', async () => {
     await freezeAndSave();
     await rm(join(here.rootfs, 'memory.json'));
     await stopWithMemory();
     assert((await readdir(here.rootfs)).includes('memory.json'));
   });
 
-  it('is saved again when it has grown since its memory was', async () => {
+  it('saves its memory again after the memory has grown', async () => {
     const limits = { ...machineLimits, memoryBytes: 256 * mebibyte, diskBytes: 4 * mebibyte };
     await freezeAndSave();
     await here.desired({ limits }, { isFrozen: true });
@@ -199,7 +199,7 @@ describe('host: a virtual machine', () => {
     assert.deepEqual([(await here.observe())?.isFrozen, await there.readStatus()], [true, 'paused']);
   });
 
-  it('goes on, and leaves no part of its memory in a pool that is too small for it', async () => {
+  it('keeps running and leaves no partial memory file if the pool is too small', async () => {
     const pool = join(here.host.dataDir, 'pool');
     const rootfs = join(pool, 'rootfs');
     const script =
@@ -214,7 +214,7 @@ describe('host: a virtual machine', () => {
     );
   });
 
-  it('knows what it has after a change that failed in part', async () => {
+  it('reports its actual devices after a change that partly failed', async () => {
     const maxBytes = machineLimits.memoryBytes + 32 * 1024 * mebibyte;
     await here.desired();
     await here.desired({ limits: { ...machineLimits, memoryBytes: maxBytes } });
@@ -224,7 +224,7 @@ describe('host: a virtual machine', () => {
     assert.match(failure ?? '', /at the next start/);
   });
 
-  it('is held to the rates of its disk and to its CPUs, also after a move', async () => {
+  it('keeps its disk rate limits and CPU pinning after a move', async () => {
     const limits = { ...machineLimits, cpuSet: '0', diskWrite: { unit: 'operations', count: 77 } } as const;
     await here.desired();
     await here.desired({ limits });
@@ -238,7 +238,7 @@ describe('host: a virtual machine', () => {
     }
   });
 
-  it('gets a card back that it was slow to let go of', async () => {
+  it('gets a NIC back that the guest was slow to release', async () => {
     const devices = [vmNic];
     await here.desired({ devices });
     await assert.rejects(here.desired({}, { isFrozen: true }), /has not released it/);
@@ -251,7 +251,7 @@ describe('host: a virtual machine', () => {
     ['removed', []],
     ['changed', [{ ...vmNic, hwaddr: '00:16:3e:00:00:02' }]],
   ] as const) {
-    it(`is asked for a card that was ${what} while it moved`, async () => {
+    it(`is asked to release a NIC that was ${what} during a move`, async () => {
       await here.desired({ devices: [vmNic] });
       await sendOver({ devices: [vmNic] });
       const desired = () => there.desired({ devices }, { isFrozen: true });
@@ -259,7 +259,7 @@ describe('host: a virtual machine', () => {
     });
   }
 
-  it('has the variables of its firmware after a move', async () => {
+  it('keeps its UEFI variables after a move', async () => {
     const template = await readFile(firmware.plain.template);
     await writeFile(join(here.rootfs, firmware.plain.variables), template.fill('entry', 0x30000, 0x30005));
     // So that the firmware does not run, which would tidy that away.
@@ -273,7 +273,7 @@ describe('host: a virtual machine', () => {
     assert((await readFile(join(there.rootfs, firmware.plain.variables))).includes('entry'));
   });
 
-  it('grows only after a snapshot with memory', async () => {
+  it('delays a resize until a stateful snapshot has finished', async () => {
     const grow = () => here.desired({ limits: { ...machineLimits, diskBytes: 4 * mebibyte } });
     await here.desired();
     await memoryOf(here).withSaved(
@@ -285,7 +285,7 @@ describe('host: a virtual machine', () => {
     assert.equal(await here.readStatus(), 'running');
   });
 
-  it('is ended and started anew when QEMU cannot go on with it', async () => {
+  it('is killed and restarted after a fatal QEMU error', async () => {
     await here.desired();
     // Only KVM has internal errors. This state, too, is left by nothing but a reset.
     await here.monitor.ask('set-action', { reboot: 'shutdown', shutdown: 'pause' }, signal);
@@ -297,7 +297,7 @@ describe('host: a virtual machine', () => {
     assert.equal(await here.readStatus(), 'running');
   });
 
-  it('is not thought to have a descriptor because QEMU answers an earlier command', async () => {
+  it("does not mistake QEMU's reply to an earlier command for that of a passed descriptor", async () => {
     await here.desired();
     const handAfter = async (stale: string): Promise<void> => {
       const qemu = await connectIn(join(here.places.machines, name), 'monitor');
@@ -313,7 +313,7 @@ describe('host: a virtual machine', () => {
       await assert.rejects(handAfter(stale), /No file descriptor supplied/);
   });
 
-  it('is lent a file, and says why it refuses one', async () => {
+  it('accepts a passed file descriptor, and reports why it refuses one', async () => {
     await here.desired();
     const file = join(here.host.dataDir, 'lent');
     await writeFile(file, Buffer.alloc(512));

@@ -15,7 +15,7 @@ import {
 import { createTestHost, eventually } from '../../support/host/test-host.ts';
 
 /** The host has `wire0`, the bridge `their0` and the unused `spare0`; all lead to one segment, in which somebody has .9. */
-describe('host: cards on a parent', function () {
+describe('host: NICs on a parent', function () {
   this.timeout(90_000);
   const outside = `mt-lan-${process.pid}`;
   const cleanUps: (() => void)[] = [];
@@ -70,7 +70,7 @@ describe('host: cards on a parent', function () {
     for (const cleanUp of cleanUps) cleanUp();
   });
 
-  it('says which parent the member lacks, and that it is no bridge', async () => {
+  it('reports a parent interface that is missing or is not a bridge', async () => {
     await assert.rejects(make('none', { type: 'macvlan', parent: 'gone0' }), /has no interface gone0/);
     await assert.rejects(make('flat', { type: 'host-bridge', parent: 'wire0' }), /has no bridge wire0/);
   });
@@ -91,7 +91,7 @@ describe('host: cards on a parent', function () {
     });
   }
 
-  it('host-bridge: no card changes the size or the address of the bridge', async () => {
+  it('host-bridge: no NIC changes the MTU or the MAC address of the bridge', async () => {
     const before = lab.run('ip -o link show their0');
     const nic = buildNic('bare', await make('lan', { type: 'host-bridge', parent: 'their0' }), {
       mtu: 576,
@@ -106,7 +106,7 @@ describe('host: cards on a parent', function () {
     [onParent, onBridge],
     [onBridge, onParent],
   ] as const) {
-    it(`${from.type}: leaves a card that has gone over to a ${to.type} its new rules`, async () => {
+    it(`${from.type}: keeps the new rules of a NIC that has moved to a ${to.type}`, async () => {
       const former = await make('lan', from);
       await lab.keep(former, buildNic('mover', former));
       const nic = buildNic('mover', await make('inner', to));
@@ -118,12 +118,12 @@ describe('host: cards on a parent', function () {
     });
   }
 
-  it('host-bridge: refuses a VLAN on a bridge that would not keep it apart', async () => {
+  it('host-bridge: refuses a VLAN on a bridge without VLAN filtering', async () => {
     const nic = buildNic('bare', await make('lan', { type: 'host-bridge', parent: 'their0', vlan: 7 }));
     await assert.rejects(lab.plug('bare', nic), /does not keep VLANs apart/);
   });
 
-  it('macvlan: keeps to its speed, and gets its way back after the rules were flushed', async () => {
+  it('macvlan: enforces its rate limit, and restores connectivity after a ruleset flush', async () => {
     const network = await make('lan', { type: 'macvlan', parent: 'wire0' });
     const nic = buildNic('bare', network, { ingressLimit: '100kbit' });
     await lab.plug('bare', nic);
@@ -172,7 +172,7 @@ describe('host: cards on a parent', function () {
     await lab.kill('web');
   });
 
-  it('physical: does not take what the member uses', async () => {
+  it('physical: refuses an interface that the member uses', async () => {
     for (const [parent, why] of [
       ['wire0', /has an address/],
       ['port0', /is a port of another/],

@@ -10,7 +10,7 @@ import { neverAborted } from '../../support/build-objects.ts';
 import { eventually } from '../../support/eventually.ts';
 import { createTestHost, type TestHost } from '../../support/host/test-host.ts';
 
-describe('host: hostagent: the health of what a folder lies on', function () {
+describe('host: hostagent: the health of what a directory lies on', function () {
   this.timeout(60_000);
   let test: TestHost;
   let broker: CommandBroker;
@@ -35,7 +35,7 @@ describe('host: hostagent: the health of what a folder lies on', function () {
     test.dispose();
   });
 
-  it('tells of errors of an ext4 that a link leads to, and names the disks below its loop file', async () => {
+  it('reports the errors of an ext4 behind a symlink, and the disks below its loop file', async () => {
     sh(
       'mkdir "an ext4"; ln -s "an ext4" link; mkfs.ext4 -q ext4.img 8M; mount -o loop,errors=continue ext4.img link',
     );
@@ -51,7 +51,7 @@ describe('host: hostagent: the health of what a folder lies on', function () {
     );
   });
 
-  it('tells what a scrub of btrfs has found, until the count is reset', async () => {
+  it('reports what a scrub of btrfs has found, until the count is reset', async () => {
     sh(`mkdir pool; truncate -s 128M pool.img; ${mkfsBtrfs} pool.img; mount -o loop pool.img pool`);
     using _ = {
       [Symbol.dispose]: () =>
@@ -70,7 +70,7 @@ describe('host: hostagent: the health of what a folder lies on', function () {
     assert.deepEqual((await read('btrfs', 'pool')).faults, []);
   });
 
-  it('tells of a mirror that lacks a disk', async () => {
+  it('reports a mirror that lacks a disk', async () => {
     sh(
       `mkdir half; truncate -s 128M a.img b.img; ${mkfsBtrfs} -d raid1 -m raid1 a.img b.img; mount -o loop,degraded a.img half`,
     );

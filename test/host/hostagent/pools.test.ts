@@ -115,7 +115,7 @@ describe('host: hostagent: pools whose disks are in trouble', function () {
     assert.match(part?.message ?? '', /\/proc\/nothing.*No such file or directory/);
   });
 
-  it('goes on when the first look at a pool fails, and says so', async () => {
+  it('reports a failed first observation of a pool, and continues', async () => {
     await createPool('failing');
     await untilPool('failing', 'Created');
     await agent.stop();
@@ -133,7 +133,7 @@ describe('host: hostagent: pools whose disks are in trouble', function () {
     await untilPool('failing', 'Created');
   });
 
-  it('deletes an instance when not a byte is left for what is written down of it', async () => {
+  it('deletes an instance although the disk with its records is full', async () => {
     await createInstance('fat', 'good');
     await untilReady('fat');
     const disks: (() => Promise<void>)[] = [];
@@ -159,7 +159,7 @@ describe('host: hostagent: pools whose disks are in trouble', function () {
     agent = await host.startAgent();
   });
 
-  it('misses a pool that is not mounted, makes nothing in its place, and takes it up again', async () => {
+  it('reports an unmounted pool as missing, creates nothing there, and uses it again once mounted', async () => {
     const source = sourceOf('mounted');
     const disk = join(host.dataDir, 'disk');
     for (const directory of [source, disk]) mkdirSync(directory, { recursive: true });
@@ -211,7 +211,7 @@ describe('host: hostagent: pools whose disks are in trouble', function () {
       disk.dispose();
     });
 
-    it('says that it does not answer, while everything else goes on', async () => {
+    it('reports a hanging pool, while other pools keep working', async () => {
       disk.hang();
       for (const name of late) await createInstance(name, 'hanging');
       const beforeMs = performance.now();
@@ -221,7 +221,7 @@ describe('host: hostagent: pools whose disks are in trouble', function () {
       assert.match(part?.message ?? '', /the disk at .*\/disks\/hanging does not respond/);
     });
 
-    it('lets an instance go whose disk hangs, and removes that disk when it answers again', async () => {
+    it('deletes an instance whose disk hangs, and removes the disk once it responds', async () => {
       const volumes = join(host.dataDir, 'hanging', 'instances');
       await deleteInstances('stranded');
       assert(readdirSync(volumes).some((name) => name.startsWith('default_stranded_')));

@@ -37,7 +37,7 @@ describe('hostagent/exec/process-watch', () => {
     return { child, seen, read, add, ended: ended.promise, changed: changed.promise };
   }
 
-  it('tells of a new address, reads the global ones, and tells of the end', async () => {
+  it("reports new addresses, lists the global ones, and reports the process's exit", async () => {
     const { add, changed, child, ended, read } = await startWatched();
     add([
       '192.0.2.7 peer 192.0.2.1 dev eth0',
@@ -64,7 +64,7 @@ describe('hostagent/exec/process-watch', () => {
     assert(seen.changes <= 16, `${seen.changes} changes were told`);
   });
 
-  it('tells of an end that came while its helper was lost', async () => {
+  it('reports an exit that happened while its helper was down', async () => {
     const { child, ended } = await startWatched();
     const helper = execFileSync('pgrep', ['--newest', '--parent', `${process.pid}`, 'muster-watch']);
     process.kill(Number(helper), 'SIGKILL');

@@ -93,7 +93,7 @@ describe('host: images of a registry', () => {
   const read = (image: StoredImage, name: string): string => tar(image, '-xO', `rootfs/${name}`);
 
   for (const form of [undefined, 'docker', 'zstd'] as const) {
-    it(`lays the layers over one another, in the form ${form ?? 'oci'}`, async () => {
+    it(`applies the layers in order, in the format ${form ?? 'oci'}`, async () => {
       const layers = [
         [...small, { name: 'gone' }, { name: 'emptied/old' }, { name: 'own', owner: 101, mode: 0o4750 }],
         [{ name: '.wh.gone' }, { name: 'emptied/.wh..wh..opq' }, { name: 'hello', content: 'again' }],
@@ -113,7 +113,7 @@ describe('host: images of a registry', () => {
     });
   }
 
-  it('fetches no layer while the tag stands, and makes a lost version again after it has moved', async () => {
+  it('fetches no layer while the tag is unchanged, and rebuilds a lost version after the tag has moved', async () => {
     registry.push('app:latest', { layers: [[{ name: 'deep/down/version', content: '1' }]] });
     const { digest, properties } = await bring('app');
     const status = { digest, properties };
@@ -139,7 +139,7 @@ describe('host: images of a registry', () => {
     assert.equal(read(await bring('private/app', { credentials: login }), 'hello'), 'world');
   });
 
-  it('trusts a server by the authority of its remote, and no other', async () => {
+  it('trusts a registry only by the CA of its remote', async () => {
     const [key, cert] = [join(directory, 'key'), join(directory, 'cert')];
     const how =
       'req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=test -addext subjectAltName=IP:0.0.0.0';
@@ -212,7 +212,7 @@ describe('host: images of a registry', () => {
     });
   }
 
-  it('says what is missing', async () => {
+  it('reports an image that the registry does not have', async () => {
     await assert.rejects(find('small:2'), /manifest unknown/);
     registry.push(
       'other:latest',
@@ -265,7 +265,7 @@ describe('host: images of a registry', () => {
       assert.equal(readFileSync(join(open, 'file'), 'utf8'), 'of the host');
     });
 
-    it('passes on an answer that no server of ours would write', async () => {
+    it('passes on an unusual response of the registry', async () => {
       const digest = `sha256:${createHash('sha256').update('{}').digest('hex')}`;
       const mediaType = 'application/vnd.oci.image.manifest.v1+json';
       const config = { mediaType: 'application/vnd.oci.image.config.v1+json', digest, size: 2 };
@@ -301,7 +301,7 @@ describe('host: images of a registry', () => {
       await assert.rejects(bring('small'), /\[NotSupported\] fetching .*small:latest/);
     });
 
-    it('ends a layer that unpacks to more than it may', async () => {
+    it('refuses a layer that unpacks beyond the size limit', async () => {
       registry.push('bomb:latest', {
         layers: [[{ name: 'zeros', content: Buffer.alloc(40 << 20) }]],
         form: 'zstd',
@@ -309,14 +309,14 @@ describe('host: images of a registry', () => {
       await assert.rejects(bring('bomb', { maxBytes: 32 << 20 }), /file too large|needs more than/);
     });
 
-    it('refuses a config that is none, and owners that no container has', async () => {
+    it("refuses a malformed config, and owners outside a container's ID range", async () => {
       registry.push('odd:latest', { layers: [small], config: { Cmd: ['a\0b'] } });
       await assert.rejects(bring('odd'), /its Cmd is not a list of strings/);
       registry.push('odd:latest', { layers: [[{ name: 'far', owner: 70_000 }]] });
       await assert.rejects(bring('odd'), /\[NotSupported\] unpacking .*far.*owners above 65535/);
     });
 
-    it('gives up a registry that stands still, and leaves nothing', async () => {
+    it('times out on a stalled registry, and leaves nothing', async () => {
       const over = new AbortController();
       registry.intervene = ({ url = '' }) => {
         if (url.includes('/blobs/')) over.abort(new Error('too late'));

@@ -111,7 +111,7 @@ describe('host: sessions in a container', function () {
     assert.equal(exitCode, 0);
   });
 
-  it('opens the login shell of the user, who may be anybody', async () => {
+  it('opens the login shell of any user', async () => {
     writeFileSync(join(rootfs, 'etc', 'passwd'), 'root:x:0:0::/root:/bin/sh\nann:x:7:7::/tmp:/bin/ash\n');
     const session = await host.instances.open(
       name,
@@ -122,7 +122,7 @@ describe('host: sessions in a container', function () {
     assert.deepEqual([await text(session.stdout), await session.ended], ['-ash ann /tmp\n/tmp\n', 4]);
   });
 
-  it('is measured', async () => {
+  it('reports the resource usage of the instance', async () => {
     const before = await host.instances.readUsage(name);
     await run('i=0; while [ $i -lt 200000 ]; do i=$((i+1)); done');
     const after = await host.instances.readUsage(name);
@@ -133,7 +133,7 @@ describe('host: sessions in a container', function () {
     assert.equal(await host.instances.readUsage('default_other'), undefined);
   });
 
-  it('connects to what listens inside', async () => {
+  it('connects to a port inside the instance', async () => {
     const server = run('nc -l -p 8080 -e cat');
     const session = await eventually(
       () => host.instances.connect(name, 8080, signal),

@@ -72,7 +72,7 @@ for (const [driver, subnet] of [
       host.dispose();
     });
 
-    it('takes one while the instance runs, also when it is killed over it', async () => {
+    it('takes a snapshot of a running instance, also if the agent is killed meanwhile', async () => {
       const { status } = (await getInstance(agent, 'web')) ?? {};
       writeFileSync(letterOf('web'), 'before');
       await killAt('after createSnapshot', () => take('web.a'));
@@ -111,7 +111,7 @@ for (const [driver, subnet] of [
       );
     });
 
-    it('goes back to it once, also when it is killed over it, and starts the instance again', async () => {
+    it('restores a snapshot once, also if the agent is killed meanwhile, and restarts the instance', async () => {
       const { status } = (await getInstance(agent, 'web')) ?? {};
       await killAt('before restoreSnapshot', () => change('web', { restore: { snapshot: 'web.a' } }));
       const restored = await until(
@@ -128,7 +128,7 @@ for (const [driver, subnet] of [
       assert.equal(readFileSync(letterOf('web'), 'utf8'), 'written since');
     });
 
-    it('says that there is no such snapshot, and lets the instance run', async () => {
+    it('reports that there is no such snapshot, and lets the instance run', async () => {
       const { status } = (await getInstance(agent, 'web')) ?? {};
       await change('web', { restore: { snapshot: 'web.never' } });
       const told = await until(
@@ -144,7 +144,7 @@ for (const [driver, subnet] of [
       assert.equal(readFileSync(letterOf('web'), 'utf8'), 'before');
     });
 
-    it('begins another instance with it', async () => {
+    it('creates another instance from the snapshot', async () => {
       const spec = { from: { kind: 'Snapshot', name: 'web.a' } };
       await agent.ask({ verb: 'create', resource: instances, object: buildPlacedInstance('twin', spec) });
       await untilReady('twin');
@@ -153,7 +153,7 @@ for (const [driver, subnet] of [
       await until('twin', (seen) => seen === undefined);
     });
 
-    it('deletes it with its object, also when it is killed over it', async () => {
+    it('deletes a snapshot with its object, also if the agent is killed meanwhile', async () => {
       await killAt('after deleteSnapshot', () =>
         agent.ask({ verb: 'delete', resource: snapshots, name: key('web.a') }),
       );
@@ -187,7 +187,7 @@ for (const [driver, subnet] of [
       );
     });
 
-    it('goes with its instance', async () => {
+    it('deletes a snapshot with its instance', async () => {
       await take('web.b');
       await untilTaken('web.b');
       await agent.ask({ verb: 'delete', resource: instances, name: key('web') });

@@ -34,7 +34,7 @@ describe('host: an instance that takes all it can get', function () {
     tenants.host.dispose();
   });
 
-  it('finds a share of memory and processes that is the host’s own', () => {
+  it('reserves memory and processes for the host', () => {
     const memoryBytes = Number(read(memoryLimit()));
     assert(memoryBytes <= totalmem() - 128 * mebibyte, `${memoryBytes} bytes for instances`);
     assert(memoryBytes >= totalmem() / 2 - mebibyte);
@@ -44,13 +44,13 @@ describe('host: an instance that takes all it can get', function () {
     assert(all !== undefined && each !== undefined && all < most && each < all, `${each} of ${all}`);
   });
 
-  it('is not protected from the lack of memory, and cannot protect itself', () => {
+  it('is not exempt from the OOM killer, and cannot exempt itself', () => {
     assert.equal(read(`/proc/${greedy.pid}/oom_score_adj`), '0');
     assert.throws(() => tenants.within(greedy, 'sh', '-c', 'echo -500 >/proc/self/oom_score_adj'));
   });
 
   // What follows takes a bounded amount of everything: were a limit missing, the machine would still bear it.
-  it('has no more processes than it may, and nobody else notices', async () => {
+  it('hits its process limit without affecting others', async () => {
     // Seen from within: whoever is not in the container's cgroup has a path that leads out of it.
     assert.doesNotMatch(tenants.within(greedy, 'cat', '/proc/self/cgroup'), /\/\.\./);
     const starting = 'i=0; while [ $i -lt 200 ]; do sleep 5 & i=$((i+1)); done';
@@ -59,7 +59,7 @@ describe('host: an instance that takes all it can get', function () {
     assert(await answers());
   });
 
-  it('gets no memory beyond what instances have together', async () => {
+  it('cannot exceed the combined memory limit of all instances', async () => {
     // As if the host were small.
     writeFileSync(memoryLimit(), `${64 * mebibyte}`);
     const taking = `head -c ${200 * mebibyte} /dev/zero | tail -c ${190 * mebibyte} | wc -c`;

@@ -59,7 +59,7 @@ describe('host: hostagent: the blocks of a disk', function () {
   const send = (digests: Readable, signal: AbortSignal) =>
     readCommand(sessions, describeSendingBlocks(join(directory, 'from')), signal, digests);
 
-  it('take no more room than at their source', async () => {
+  it('take no more space than at their source', async () => {
     scatter(diskOf('from'), 100);
     writeFileSync(diskOf('to'), Buffer.alloc(50 * blockBytes, 'old'));
     await receive(send);
@@ -68,7 +68,7 @@ describe('host: hostagent: the blocks of a disk', function () {
     assert(ratio < 1.5, `${ratio} times the room`);
   });
 
-  it('are not compared in silence, which would be taken for a member that has failed', async () => {
+  it('send keepalives during a long comparison', async () => {
     scatter(diskOf('from'), 600);
     scatter(diskOf('to'), 600);
     const answered = Promise.withResolvers<undefined>();

@@ -67,7 +67,7 @@ describe('host: tenants on one network', function () {
     host.dispose();
   });
 
-  it('each finds its own by the short name, and the other’s by its namespace', () => {
+  it("resolves a tenant's own instance by its short name, and another's with its namespace", () => {
     const lookUp = (from: Running, name: string): string => within(from, 'nslookup', '-type=a', name);
     assert(lookUp(blue, 'web.blue.muster').includes(blue.address));
     assert(lookUp(blue, 'web.red.muster').includes(red.address));
@@ -79,7 +79,7 @@ describe('host: tenants on one network', function () {
     assert(within(blue, 'ping', '-4', '-c1', '-W2', 'web').includes(blue.address));
   });
 
-  it('root of one is another user of the host than root of the other, as are all users in them', () => {
+  it('maps the users of two containers to different host IDs', () => {
     const [ofBlue, ofRed] = [blue, red].map(({ pid }) => {
       const [, first = 0, count = 0] = readFileSync(`/proc/${pid}/uid_map`, 'utf8')
         .trim()
@@ -91,7 +91,7 @@ describe('host: tenants on one network', function () {
     assert(ofBlue.last < ofRed.first || ofRed.last < ofBlue.first, JSON.stringify([ofBlue, ofRed]));
   });
 
-  it('a host name told to DHCP names nobody', () => {
+  it('ignores the host name in a DHCP request', () => {
     const client = ['udhcpc', '-i', 'eth0', '-n', '-q', '-S', '-s', '/bin/true'];
     for (const name of ['gateway', 'db.blue', 'db']) {
       within(red, ...client, '-x', `hostname:${name}`, '-F', `${name}.muster`);
@@ -101,7 +101,7 @@ describe('host: tenants on one network', function () {
     }
   });
 
-  it('the other’s IPv4 address is of no use', () => {
+  it("blocks spoofing of another instance's IPv4 address", () => {
     assert(pings(red, gateway));
     onNetworkOf(red, 'ip', 'addr', 'add', `${blue.address}/32`, 'dev', 'eth0');
     assert(!pings(red, gateway, '-I', blue.address));
@@ -111,7 +111,7 @@ describe('host: tenants on one network', function () {
     assert(pings(blue, gateway));
   });
 
-  it('the other’s and the gateway’s IPv6 addresses are of no use', async () => {
+  it('blocks spoofing of the IPv6 addresses of another instance and the gateway', async () => {
     const [ofBlue = ''] = await eventually(
       () => [blue, red].map(globalAddressOf),
       (addresses) => !addresses.includes(''),
@@ -129,7 +129,7 @@ describe('host: tenants on one network', function () {
     assert(pings(blue, ofGateway));
   });
 
-  it('the other’s MAC address is of no use', () => {
+  it("blocks spoofing of another instance's MAC address", () => {
     const port = (): string =>
       /dev (\S+)/.exec(
         host
@@ -146,7 +146,7 @@ describe('host: tenants on one network', function () {
     assert(pings(red, gateway));
   });
 
-  it('DHCP lends nothing to who invents others, and listens to nobody in the name of another', () => {
+  it('ignores DHCP requests with an invented identity, or that of another instance', () => {
     const leases = (): readonly string[] =>
       readFileSync(join(host.dataDir, 'networks', 'muster0', 'dnsmasq.leases'), 'utf8')
         .trim()
@@ -213,7 +213,7 @@ describe('host: tenants on one network', function () {
     }
   });
 
-  it('rules that somebody flushed are back after the next look', async () => {
+  it('restores flushed rules at the next reconcile', async () => {
     host.run('nft', 'flush', 'ruleset');
     onNetworkOf(red, 'ip', 'addr', 'add', `${blue.address}/32`, 'dev', 'eth0');
     const patch = { spec: { description: 'looked at' } };

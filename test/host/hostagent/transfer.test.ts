@@ -126,7 +126,7 @@ describe('host: hostagent: transfers', function () {
   });
 
   for (const driver of drivers) {
-    it(`${driver} gives no name to what was cut off, and goes on with what has arrived`, async () => {
+    it(`${driver} does not publish an interrupted transfer, and resumes it`, async () => {
       const write = `head -c ${4 * mib} /dev/urandom >large`;
       await using pair = await prepare(driver, driver, write);
       const { from, to } = pair;
@@ -158,7 +158,7 @@ describe('host: hostagent: transfers', function () {
     });
   }
 
-  it('reads no hole of a machine’s disk, and sends only the blocks that have changed', async () => {
+  it('reads no hole of a VM’s disk, and sends only the blocks that have changed', async () => {
     const write = (atMib: number, bytes: number): string =>
       `head -c ${bytes} /dev/urandom | dd of=root.img bs=1M seek=${atMib} conv=notrunc status=none`;
     const far = 4 * mib; // 4 TiB, which nobody reads in time
@@ -248,7 +248,7 @@ describe('host: hostagent: transfers', function () {
       assert.equal(await read(), frozen);
     });
 
-  it('replaces by files the state of a TPM that a stream has brought', async () => {
+  it('replaces TPM state from a stream in a later transfer of files', async () => {
     await using pair = await prepare('btrfs', 'btrfs', 'echo old >../tpm-1');
     const { from, to } = pair;
     const { volumes } = await from.driver.observe(from.pool, signal);
@@ -344,7 +344,7 @@ describe('host: hostagent: transfers', function () {
     );
   });
 
-  it('copies no file of the host when a folder becomes a link under way', async () => {
+  it('copies no host file when a directory is replaced by a symlink during the transfer', async () => {
     await using pair = await prepare('dir', 'dir', 'mkdir own; cd own; ls /usr/bin | xargs touch');
     const { driver, pool } = pair.from;
     const ownOf = (entry: string): string => join(pool.source, 'instances', entry, 'rootfs', 'own');
@@ -375,7 +375,7 @@ describe('host: hostagent: transfers', function () {
     assert.equal((await driver.observe(pool, signal)).hasLeftovers, false);
   });
 
-  it('says when the pool is full', async () => {
+  it('reports when the pool is full', async () => {
     await using pair = await prepare('dir', 'dir', `yes | head -c ${4 * mib} >large`);
     const pool = { name: 'small', uid: 'small', source: join(test.dataDir, 'small') };
     const { driver } = pair.to;

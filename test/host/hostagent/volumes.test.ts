@@ -73,7 +73,7 @@ describe('host: volumes of their own', function () {
     await run('first', 'touch', '/srv/letter');
   });
 
-  it('belongs inside each instance that has it to the same users', async () => {
+  it('has the same file owners in every instance that mounts it', async () => {
     await createUser('second');
     await untilReady('second');
     assert.equal(await run('second', 'stat', '-c', '%u %g', '/srv/letter'), '0 0\n');
@@ -81,7 +81,7 @@ describe('host: volumes of their own', function () {
     assert.equal(await run('first', 'stat', '-c', '%u %g', '/srv/letter'), '7 8\n');
   });
 
-  it('holds no more than it may, which can be changed while it is used', async () => {
+  it('enforces its size, which can be changed while it is in use', async () => {
     const write = () =>
       run('first', 'dd', 'if=/dev/zero', 'of=/srv/large', 'bs=1M', 'count=32', 'conv=fsync');
     await assert.rejects(write(), /quota|space/i);
@@ -98,7 +98,7 @@ describe('host: volumes of their own', function () {
     );
   });
 
-  it('is kept in snapshots, and goes back to one when nobody uses it', async () => {
+  it('has snapshots, and is restored only while no instance uses it', async () => {
     await run('first', 'sh', '-c', 'echo before >/srv/letter');
     const { metadata } = (await getVolume()) ?? {};
     const owner = { apiVersion, kind: 'StorageVolume', name: 'data', uid: metadata?.uid ?? '' };
@@ -169,7 +169,7 @@ describe('host: volumes of their own', function () {
     await remove(storageVolumes, 'copy');
   });
 
-  it('outlives its instances and the agent, and goes with its object', async () => {
+  it('outlives its instances and the agent, and is deleted with its object', async () => {
     for (const name of ['first', 'second']) await remove(instances, name);
     await agent.kill();
     agent = await host.startAgent();

@@ -31,7 +31,7 @@ describe('apiserver access over HTTPS', () => {
     }
   }
 
-  it('lets a stranger see the health and nothing else', async () => {
+  it('shows an unauthenticated client only the health endpoints', async () => {
     assert.deepEqual(await ask({}, '/livez'), [200, undefined]);
     assert.deepEqual(await ask({}, configMaps), [
       403,
@@ -44,7 +44,7 @@ describe('apiserver access over HTTPS', () => {
     ]);
   });
 
-  it('refuses certificates of another authority, and tokens', async () => {
+  it('refuses certificates of another CA, and tokens', async () => {
     const foreign = await (await createTestPki()).issueClient('admin', ['system:masters']);
     assert.deepEqual(await ask(foreign, '/livez'), [401, 'Unauthorized']);
     assert.deepEqual(await ask({}, '/livez', { authorization: 'Bearer x' }), [401, 'Unauthorized']);
@@ -57,7 +57,7 @@ describe('apiserver access over HTTPS', () => {
     assert.deepEqual(await ask(member, '/apis/muster.dev/v1alpha1/members'), [401, 'Unauthorized']);
   });
 
-  it('gives people what roles give them, by name if need be', async () => {
+  it('authorizes by roles, including resourceNames', async () => {
     const admin = createTestClient(server.url, server.adminTls);
     const role = {
       metadata: { name: 'one' },
@@ -87,7 +87,7 @@ describe('apiserver access over HTTPS', () => {
     );
   });
 
-  it('lets nobody grant what they do not have', async () => {
+  it('lets no user grant permissions that the user lacks', async () => {
     const admin = createTestClient(server.url, server.adminTls);
     const rules = [{ verbs: ['*'], apiGroups: ['rbac.authorization.k8s.io'], resources: ['clusterroles'] }];
     await admin.send('POST', `${rbac}/clusterroles`, {
@@ -111,7 +111,7 @@ describe('apiserver access over HTTPS', () => {
     assert.match(more.body.message, /attempting to grant RBAC permissions not currently held/);
   });
 
-  it('lets nobody widen a role by aggregation beyond what they have', async () => {
+  it('lets no user widen a role by aggregation beyond what they have', async () => {
     const admin = createTestClient(server.url, server.adminTls);
     await admin.send('POST', `${rbac}/clusterroles`, {
       metadata: { name: 'tuner' },
@@ -133,7 +133,7 @@ describe('apiserver access over HTTPS', () => {
     assert.match(refused.body.message, /not currently held:\n\{APIGroups:\["\*"\]/);
   });
 
-  it('ends the watch of somebody who may not watch any more', async () => {
+  it('ends a watch when its user loses the permission', async () => {
     const quick = { ...systemClock, after: (ms: number, run: () => void) => systemClock.after(ms / 20, run) };
     const own = await startTestApiServer({ clock: quick });
     const admin = createTestClient(own.url, own.adminTls);
@@ -158,7 +158,7 @@ describe('apiserver access over HTTPS', () => {
     }
   });
 
-  it('lets who may impersonate count as another, and nobody else', async () => {
+  it('allows impersonation only with the permission', async () => {
     const asRita = { 'impersonate-user': 'rita', 'impersonate-group': 'readers' };
     assert.equal((await ask(server.adminTls, `${configMaps}/a`, asRita))[0], 200);
     assert.equal((await ask(server.adminTls, configMaps, asRita))[0], 403);

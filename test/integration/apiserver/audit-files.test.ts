@@ -53,7 +53,7 @@ describe('apiserver/audit: reading the files', function () {
     assert.deepEqual((await readAll(rest.cursor)).read, [15_000]);
   });
 
-  it('says so when its file is gone, though another has the inode', async () => {
+  it('reports that its file is gone, although another file has reused the inode', async () => {
     await write(0, 10);
     const { cursor } = await readAll();
     writeFileSync(options.path, `${numbers(100, 20).map(line).join('\n')}\n`);
@@ -61,7 +61,7 @@ describe('apiserver/audit: reading the files', function () {
     assert.deepEqual([read, hasGap], [numbers(100, 20), true]);
   });
 
-  it('opens no page of a file that is older than what is asked for', async () => {
+  it('skips files that are older than the requested time', async () => {
     await write(0, 5_000);
     await write(5_000, 2_000);
     utimesSync(`${options.path}.1`, 1, 1);
@@ -77,7 +77,7 @@ describe('apiserver/audit: reading the files', function () {
     assert.deepEqual((await readAll(cursor)).read, [34]);
   });
 
-  it('loses no new line to half a one that a crash has left', async () => {
+  it('loses no new line after a partial line that a crash has left', async () => {
     writeFileSync(options.path, '{"kind":"Ev');
     await write(7, 1);
     assert.equal(readFileSync(options.path, 'utf8'), `{"kind":"Ev\n${line(7)}\n`);

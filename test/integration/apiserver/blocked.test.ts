@@ -11,7 +11,7 @@ describe('apiserver: a member that is blocked', () => {
   });
   after(() => server.close());
 
-  it('answers the agents of the cluster, and tells everybody else to ask another member', async () => {
+  it("serves the cluster's agents, and refers all other clients to another member", async () => {
     const admin = createTestClient(server.url, server.adminTls);
     const { certPem, keyPem } = await server.pki.issueMember('n1');
     const agent = createTestClient(server.url, { caPem: server.pki.caPem, certPem, keyPem });

@@ -52,7 +52,7 @@ describe('apiserver: the bodies of requests', () => {
     });
   }
 
-  it('takes no more than that of a login without rights, which may ask what it may', async () => {
+  it('applies the anonymous body limit to a user without permissions, who can still review its access', async () => {
     const bob = createTestClient(server.url, await server.tlsFor('bob'));
     const path = '/apis/authorization.k8s.io/v1/selfsubjectaccessreviews';
     const spec = { nonResourceAttributes: { path: '/', verb: 'get' } };
@@ -94,7 +94,7 @@ describe('apiserver: the bodies of requests', () => {
     assert(found.filter(Boolean).length >= 20, `${found.filter(Boolean).length} were refused`);
   });
 
-  it('tells every client that its body is too large, however long it goes on sending', async () => {
+  it('tells every client that its body is too large, however long it continues sending', async () => {
     const megabytes = 8;
     const found = new Set<string>();
     for (let attempt = 0; attempt < 20; attempt += 1) {

@@ -27,7 +27,7 @@ describe('apiserver: controllers of the built-in kinds', () => {
     await waitUntil(async () => assert.equal((await api.send('GET', path)).code, want, path));
   }
 
-  it('lets nobody end a namespace before it is empty', async () => {
+  it('refuses to finalize a namespace that is not empty', async () => {
     const path = '/api/v1/namespaces/early';
     await api.send('POST', '/api/v1/namespaces', { metadata: { name: 'early' } });
     await api.send('POST', `${path}/secrets`, { metadata: { name: 'kept' } });
@@ -39,7 +39,7 @@ describe('apiserver: controllers of the built-in kinds', () => {
     assert.equal((await api.send('PUT', `${path}/finalize`, more)).code, 200);
   });
 
-  it('empties a namespace, waits for finalizers, and says so', async () => {
+  it('empties a namespace, waits for finalizers, and reports it', async () => {
     const inside = '/api/v1/namespaces/shop/configmaps';
     await api.send('POST', '/api/v1/namespaces', { metadata: { name: 'shop' } });
     await api.send('POST', inside, { metadata: { name: 'plain' } });
@@ -58,7 +58,7 @@ describe('apiserver: controllers of the built-in kinds', () => {
     );
   });
 
-  it('deletes the objects of a definition that goes', async () => {
+  it('deletes the objects of a deleted CRD', async () => {
     await api.send('POST', profiles, {
       apiVersion: 'muster.dev/v1alpha1',
       kind: 'Profile',
@@ -81,7 +81,7 @@ describe('apiserver: controllers of the built-in kinds', () => {
   const createOwner = async () =>
     (await api.send('POST', configMaps, { metadata: { name: 'owner' } })).body.metadata.uid;
 
-  it('collects what has lost its owner', async () => {
+  it('garbage-collects objects whose owner is gone', async () => {
     await createOwned('child', await createOwner());
     await api.send('DELETE', `${configMaps}/owner`);
     await eventually(`${configMaps}/child`, 404);
@@ -122,7 +122,7 @@ describe('apiserver: controllers of the built-in kinds', () => {
     assert.equal((await api.send('GET', `${events}/new`)).code, 200);
   });
 
-  it('goes on deleting where there is no room for what it would write', async () => {
+  it('continues deleting while the disk is too full for other writes', async () => {
     const account = '/api/v1/namespaces/default/serviceaccounts/default';
     await eventually(account, 200);
     const commit = server.store.commit.bind(server.store);

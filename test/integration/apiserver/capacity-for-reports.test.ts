@@ -6,7 +6,7 @@ import { padToLimit } from '../../support/apiserver/pad-to-limit.ts';
 import { createTenant, type Tenant } from '../../support/apiserver/tenant.ts';
 import { buildInstance } from '../../support/workloads/instances.ts';
 
-describe('apiserver: an owner leaves room and time for the status', function () {
+describe('apiserver: an owner leaves capacity and time for the status', function () {
   this.timeout(120_000);
   let server: TestApiServer;
   let admin: TestClient;
@@ -48,7 +48,7 @@ describe('apiserver: an owner leaves room and time for the status', function () 
     assert.equal(await patch(tenant.api, 'heavy', more), 413);
   });
 
-  it('makes a tenant wait who changes one object without a break', async () => {
+  it('throttles a tenant who updates one object continuously', async () => {
     await Promise.all(['busy', 'calm'].map(create));
     for (let count = 0; count < 20; count += 1) assert.equal(await label(tenant.api, 'busy', count), 200);
     assert.equal(await label(tenant.api, 'busy', 20), 429);

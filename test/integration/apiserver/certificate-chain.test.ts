@@ -6,7 +6,7 @@ import { createTestPki } from '../../support/certificates.ts';
 describe('apiserver: a stranger with a long chain of certificates', function () {
   this.timeout(120_000);
 
-  it('leaves nothing of it in memory', async () => {
+  it("does not leak the memory of a client's certificate chain", async () => {
     await using cleanUp = new AsyncDisposableStack();
     const { url, pki } = cleanUp.adopt(await startTestApiServer(), (server) => server.close());
     const { certPem, keyPem } = await (await createTestPki()).issueClient('stranger', []);

@@ -41,7 +41,7 @@ describe('apiserver: what Kubernetes answers', () => {
     await server.close();
   });
 
-  it('takes a condition of a definition that says neither its type nor its status', async () => {
+  it('accepts a CRD condition without a type or a status', async () => {
     const patch = [{ op: 'add', path: '/status/conditions', value: [{ message: 'patched' }] }];
     const { code, body } = await api.send(
       'PATCH',
@@ -57,7 +57,7 @@ describe('apiserver: what Kubernetes answers', () => {
     assert.deepEqual(own, ['NamesAccepted=True', 'Established=True', '=']);
   });
 
-  it('keeps what others find about a definition when that changes', async () => {
+  it('keeps the conditions that others have set on a CRD when it changes', async () => {
     const found = { type: 'Reviewed', status: 'True' };
     const patch = [{ op: 'add', path: '/status/conditions', value: [found] }];
     await api.send('PATCH', `${definitions}/farms.example.com/status`, patch, jsonPatch);
@@ -67,7 +67,7 @@ describe('apiserver: what Kubernetes answers', () => {
     assert.deepEqual(conditions.at(-1), found);
   });
 
-  it('has no rows for a question', async () => {
+  it('returns no table for a review resource', async () => {
     const path = '/apis/authorization.k8s.io/v1/selfsubjectaccessreviews';
     const spec = { resourceAttributes: { verb: 'get', resource: 'secrets', namespace: 'default' } };
     const ask = async (accept: string): Promise<number> =>
@@ -76,7 +76,7 @@ describe('apiserver: what Kubernetes answers', () => {
     assert.deepEqual([await ask(table), await ask(`${table},application/json`)], [406, 201]);
   });
 
-  it('names the type of a kind that takes anything', async () => {
+  it('publishes the type of a kind that preserves unknown fields', async () => {
     const { body } = await api.send('GET', '/openapi/v2');
     const { definitions: schemas } = body as unknown as { definitions: Record<string, object> };
     assert.deepEqual(schemas['com.example.v1.Farm'], {
@@ -86,7 +86,7 @@ describe('apiserver: what Kubernetes answers', () => {
     });
   });
 
-  it('tells by a hash in which version objects are stored', async () => {
+  it('publishes the storage version hash', async () => {
     const find = async (path: string, name: string): Promise<string | undefined> => {
       const { body } = await api.send('GET', path);
       const { resources } = body as unknown as { resources: Resource[] };

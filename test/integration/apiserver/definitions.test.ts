@@ -170,7 +170,7 @@ describe('apiserver definitions', function () {
     assert.deepEqual((await api.send('GET', `${farms}/one/scale`)).body.spec, { replicas: 4 });
   });
 
-  it('tells of the scale in discovery and OpenAPI', async () => {
+  it('lists the scale subresource in discovery and OpenAPI', async () => {
     const { body: list } = await api.send('GET', '/apis/example.com/v1');
     const resources = (list as unknown as { resources: { name: string }[] }).resources;
     assert.deepEqual(
@@ -308,7 +308,7 @@ describe('apiserver definitions', function () {
     });
   });
 
-  it('lets the finalizers of a namespace be cleared in one place only', async () => {
+  it('lets the finalizers of a namespace be cleared only through the finalize subresource', async () => {
     const namespaces = '/api/v1/namespaces';
     const { body } = await api.send('POST', namespaces, { metadata: { name: 'shop' } });
     const own = { finalizers: ['kubernetes'] };

@@ -83,7 +83,7 @@ describe('apiserver events', function () {
     assert.deepEqual(await names(young), ['one', 'two']);
   });
 
-  it('grow a series, and keep the rest', async () => {
+  it('allow updates to their series, and keep the other fields', async () => {
     const patch = (body: object) =>
       api.send('PATCH', `${young}/two`, body, { 'content-type': 'application/merge-patch+json' });
     const series = { count: 2, lastObservedTime: '2024-01-01T00:01:00Z' };

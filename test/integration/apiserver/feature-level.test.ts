@@ -138,7 +138,7 @@ describe('apiserver: what members of an earlier release would ignore', () => {
     assert.match(await finish({ level: 6 }), /^200/);
   });
 
-  it('lets what is there already stay, and go', async () => {
+  it('lets existing objects stay and be deleted', async () => {
     await setLevel(1);
     assert.match(await changeWeb({ description: 'held' }), /^200/);
     assert.match(await changeWeb({ hold: null }), /^200/);

@@ -50,7 +50,7 @@ describe('apiserver: the first profile of a namespace', () => {
     assert.equal((await api.send('GET', `${profilesOf('red')}/default`)).code, 404);
   });
 
-  it('is not made by a trial', async () => {
+  it('is not created by a dry run', async () => {
     const namespace = { metadata: { name: 'green' } };
     await create('/api/v1/namespaces?dryRun=All', 'Namespace', namespace);
     assert.equal((await api.send('GET', `${profilesOf('green')}/default`)).code, 404);

@@ -83,7 +83,7 @@ describe('apiserver identities and muster auth', function () {
     assert.notEqual(old.code, 0, 'the certificate of an earlier login of the same name is good again');
   });
 
-  it('counts the groups as they are now', async () => {
+  it("uses an Identity's current groups", async () => {
     const { stdout } = await muster('auth', 'add', 'gina');
     const kubectl = kubectlWith(stdout, 'gina');
     const mayList = async () => (await kubectl.run(['get', 'configmaps', '-n', 'default'])).code === 0;
@@ -93,7 +93,7 @@ describe('apiserver identities and muster auth', function () {
     assert.equal(await mayList(), true);
   });
 
-  it('lets nobody make a login that is more than they may be', async () => {
+  it('lets no user create an Identity with more permissions than the user has', async () => {
     await admin.send('POST', `/apis/${rbac}/v1/clusterroles`, {
       metadata: { name: 'logins' },
       rules: [
@@ -135,7 +135,7 @@ describe('apiserver identities and muster auth', function () {
     }
   });
 
-  it('refuses groups of the cluster, keys that are none, and never repeats them', async () => {
+  it('refuses system groups and malformed keys, without echoing the keys', async () => {
     const member = { ...envelope, metadata: { name: 'm' }, spec: { groups: ['system:members'] } };
     assert.equal((await admin.send('POST', identities, member)).code, 422);
     await admin.send('POST', identities, { ...envelope, metadata: { name: 'keyless' }, spec: {} });

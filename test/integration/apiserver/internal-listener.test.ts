@@ -57,7 +57,7 @@ describe('apiserver: requests from within the process', () => {
     }
   });
 
-  it('follow changes, until they are called off or the server ends', async () => {
+  it('watch changes until they are aborted or the server stops', async () => {
     const { resourceVersion } = await clusterApi.list(configMaps, {}, limit());
     const stop = new AbortController();
     const from = { resourceVersion };

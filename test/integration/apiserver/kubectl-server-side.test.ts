@@ -118,7 +118,7 @@ describe('apiserver with kubectl apply --server-side', function () {
     );
   });
 
-  it('edits under a name of its own, and hides the owners from people', async () => {
+  it('edits under its own field manager, and hides managedFields by default', async () => {
     await run('apply --server-side -f -', buildWidget('w5', { tier: 'gold', zone: 'z' }));
     await run('edit widget w5', undefined, { KUBE_EDITOR: 'sed -i s/gold/silver/' });
     assert.deepEqual(await managersOf('w5'), ['kubectl Apply', 'kubectl-edit Update']);

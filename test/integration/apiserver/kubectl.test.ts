@@ -81,7 +81,7 @@ describe('apiserver with kubectl', function () {
     assert.match(await run('api-resources'), /^instances +inst +muster.dev\/v1alpha1 +true +Instance$/m);
   });
 
-  it('changes an object in every way that people do', async () => {
+  it("changes an object with each of kubectl's editing commands", async () => {
     await run('label instance web tier=front');
     await run('annotate instance web note=here');
     await run('patch instance web --type merge -p {"spec":{"running":false}}');
@@ -131,7 +131,7 @@ describe('apiserver with kubectl', function () {
     assert.match(String((await rows.next()).value), /Running/);
   });
 
-  it('refuses what is wrong, in words that help', async () => {
+  it('refuses invalid objects with a helpful message', async () => {
     assert.match(
       await refuse('apply -f -', manifest.replace('image:', 'imgae:')),
       /unknown field "spec.imgae"/,
@@ -170,7 +170,7 @@ describe('apiserver with kubectl', function () {
     );
   });
 
-  it('deletes', async () => {
+  it('deletes an object', async () => {
     assert.match(await run('delete -f - --timeout=5s', manifest), /deleted/);
     assert.match(await refuse('get instance web'), /instances.muster.dev "web" not found/);
   });

@@ -108,7 +108,7 @@ describe('apiserver: a tenant at its limits', function () {
       ['muster.dev/virtual-machines', '0', 'Instance', '1'],
       ['muster.dev/processes', '400', 'Instance', '100'],
     ];
-    it('keeps no backup and no rename from its snapshots', async () => {
+    it('does not apply the snapshot quota to backups and renames', async () => {
       const { create } = await openNamespace();
       succeed(await create(admin, 'ResourceQuota', 'team', { hard: { 'muster.dev/object-bytes': '10' } }));
       refuse(await create(controller, 'Snapshot', 'web.auto', ofWeb), 'exceeded quota');
@@ -386,7 +386,7 @@ describe('apiserver: a tenant at its limits', function () {
       assert.equal((await fetch('rsync=send')).text, 'disk');
     });
 
-    it('holds for an export, but not for who may change it', async () => {
+    it('applies to an export, except for a user who may change the Restriction', async () => {
       const { path, create, patch, restrict } = await openNamespace();
       await restrict({});
       succeed(await create(admin, 'Snapshot', 'web.one', ofWeb));
@@ -417,7 +417,7 @@ describe('apiserver: a tenant at its limits', function () {
       succeed(await controller.send('DELETE', one));
     });
 
-    it('lets controllers take snapshots for a rename and a standby copy, and nobody pose as that', async () => {
+    it('lets controllers take snapshots for a rename and a standby copy, and lets no user imitate that', async () => {
       const { path, create, restrict } = await openNamespace();
       await restrict({});
       const standby = { labels: { 'muster.dev/standby': 'web' } };
@@ -435,7 +435,7 @@ describe('apiserver: a tenant at its limits', function () {
         refuse(await tenant.send('PATCH', `${path('Snapshot')}/web.b`, { metadata }, merge), 'standby copy');
     });
 
-    it('lets a set that violates it be scaled, and take no template that it could make nothing of', async () => {
+    it('lets a violating set be scaled, but refuses a template that violates the Restriction', async () => {
       const { create, patch, restrict } = await openNamespace();
       const template = { spec: { image: 'i', security: { nesting: true } } };
       succeed(await create(tenant, 'InstanceSet', 'set', { replicas: 2, template }));
@@ -445,7 +445,7 @@ describe('apiserver: a tenant at its limits', function () {
       succeed(await patch(tenant, 'InstanceSet', 'set', { template: { spec: { security: null } } }));
     });
 
-    it('lets a lost instance be adopted, and no tenant pose as that', async () => {
+    it('lets a lost instance be adopted, and lets no tenant imitate an adoption', async () => {
       const { path, restrict } = await openNamespace();
       await restrict({});
       const adopt = (who: TestClient, annotations: object) =>
@@ -461,7 +461,7 @@ describe('apiserver: a tenant at its limits', function () {
       succeed(await adopt(admin, { 'muster.dev/restore': 'true' }));
     });
 
-    it('is out of the reach of who may do everything in the namespace', async () => {
+    it('cannot be changed by an administrator of the namespace', async () => {
       const { namespace, path, create, patch, restrict } = await openNamespace();
       assert.equal((await create(tenant, 'Restriction', 'default', {})).code, 403);
       assert.equal((await create(admin, 'Restriction', 'other', {})).code, 422);
@@ -486,7 +486,7 @@ describe('apiserver: a tenant at its limits', function () {
       });
     });
 
-    it('lets what was there before be stopped, started, mended and deleted, but not spread', async () => {
+    it('lets an existing violator be stopped, started, fixed and deleted, but not add violations', async () => {
       const { path, create, patch, restrict } = await openNamespace();
       const spec = {
         image: 'i',

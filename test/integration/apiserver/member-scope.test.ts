@@ -193,7 +193,7 @@ describe('apiserver: who may change what', () => {
     assert.equal(code, 403);
   });
 
-  it('shows and lets change to a person bound to one namespace that namespace and no other', async () => {
+  it('limits a user who is bound to one namespace to that namespace', async () => {
     for (const name of ['blue', 'red']) {
       await admin.send('POST', '/api/v1/namespaces', { metadata: { name } });
       const path = `${root}/namespaces/${name}/instances`;

@@ -171,7 +171,7 @@ describe('apiserver objects over HTTPS', () => {
     assert.deepEqual(revisions, Array(3).fill(metadata.resourceVersion));
   });
 
-  it('treats a version inside a patch as a condition', async () => {
+  it('treats a resourceVersion in a patch as a precondition', async () => {
     const { metadata } = await create('a');
     const patch = (description: string) => ({
       metadata: { resourceVersion: metadata.resourceVersion },
@@ -199,7 +199,7 @@ describe('apiserver objects over HTTPS', () => {
     );
   });
 
-  it('goes all the way in a dry run, and stores nothing', async () => {
+  it('runs all checks in a dry run, and stores nothing', async () => {
     const created = await api.send('POST', `${profiles}?dryRun=All`, buildProfile('a'));
     const read = await api.send('GET', `${profiles}/a`);
     assert.deepEqual(
@@ -286,7 +286,7 @@ describe('apiserver objects over HTTPS', () => {
     );
   });
 
-  it('shows rows, and metadata only, to who asks for them', async () => {
+  it('returns a Table or PartialObjectMetadata on request', async () => {
     await create('a');
     const as = (shape: string) => ({
       accept: `application/json;as=${shape};v=v1;g=meta.k8s.io,application/json`,
@@ -316,7 +316,7 @@ describe('apiserver objects over HTTPS', () => {
     assert.match(answer.text, /^kind: Profile$/m);
   });
 
-  it('refuses bodies that are too large, and goes on', async () => {
+  it('refuses bodies that are too large, and continues', async () => {
     const large = await api.send('POST', profiles, `{"x":"${'x'.repeat(3 * 1024 * 1024)}"}`);
     const next = await api.send('GET', profiles);
     assert.deepEqual([large.code, next.code], [413, 200]);

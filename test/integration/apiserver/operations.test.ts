@@ -72,7 +72,7 @@ describe('apiserver operations: metrics, health, audit', function () {
     );
   }
 
-  it('shows what it counts to those who may see it, with labels of what exists only', async () => {
+  it('serves metrics to authorized users, with labels only for existing resources', async () => {
     await admin.send('GET', `${configMaps}/none`);
     await admin.send('GET', '/apis/nowhere.io/v1/things');
     const { code, text, headers } = await admin.send('GET', '/metrics');
@@ -89,7 +89,7 @@ describe('apiserver operations: metrics, health, audit', function () {
     assert.doesNotMatch(text, /nowhere|things/);
   });
 
-  it('says what is wrong where it is not ready', async () => {
+  it('names the failed check when it is not ready', async () => {
     const good = await admin.send('GET', '/readyz?verbose&exclude=leader&exclude=nothing');
     assert.equal(good.code, 200);
     assert.match(good.text, /^\[\+\]ping ok\n\[\+\]leader excluded: ok\n\[\+\]store ok\n/);
@@ -108,7 +108,7 @@ describe('apiserver operations: metrics, health, audit', function () {
     assert.equal((await admin.send('GET', '/readyz')).text, 'ok');
   });
 
-  it('writes who did what, as whom, with which outcome', async () => {
+  it('audits the user, the action, the impersonation and the outcome', async () => {
     await admin.send('GET', '/apis/muster.dev/v1alpha1/members', undefined, { 'impersonate-user': 'bob' });
     const { user, impersonatedUser, annotations, responseStatus, sourceIPs, responseObject } = await findLine(
       ({ verb, impersonatedUser: other }) => verb === 'list' && other?.username === 'bob',
@@ -153,7 +153,7 @@ describe('apiserver operations: metrics, health, audit', function () {
     assert.ok(files.length <= 3);
   });
 
-  it('answers on when the audit log cannot be written', async () => {
+  it('keeps serving when the audit log cannot be written', async () => {
     const broken = await startTestApiServer({
       audit: { path: '/etc/hostname/audit.log', maxBytes: 1_000, maxBackups: 1 },
     });
@@ -170,7 +170,7 @@ describe('apiserver operations: metrics, health, audit', function () {
     }
   });
 
-  it('lets a request ask for less time, in words that it understands', async () => {
+  it('accepts a shorter timeout parameter, and refuses a malformed one', async () => {
     assert.equal((await admin.send('GET', `${configMaps}?timeout=5s`)).code, 200);
     const { code, body } = await admin.send('GET', `${configMaps}?timeout=soon`);
     assert.equal(code, 400);

@@ -68,7 +68,7 @@ describe('apiserver/subresources/peer', function () {
     assert.deepEqual([name, formerName], ['west', 'n2']);
   });
 
-  it('takes along what somebody else says of the Member at the same time', async () => {
+  it('preserves a concurrent update of the Member', async () => {
     const speaker = await world.speaker('n1');
     const say = (): Promise<boolean> =>
       speaker
@@ -88,7 +88,7 @@ describe('apiserver/subresources/peer', function () {
     assert.equal(await read('n2'), undefined);
   });
 
-  it('refuses a name that is taken, by a Member, a peer, or one that is on its way to another', async () => {
+  it('refuses a name that a Member, a peer or a rename in progress holds', async () => {
     const taken = 'AlreadyExists: the cluster already has a member named';
     assert.equal(await patch('n2', { name: 'n1' }), `${taken} n1`);
     const declared = { apiVersion: members.apiVersion, kind: members.kind, metadata: { name: 'n3' } };
@@ -102,7 +102,7 @@ describe('apiserver/subresources/peer', function () {
     assert.equal(await patch('n1', { name: 'n2' }), 'n2');
   });
 
-  it('tells the others an address when the spec has it', async () => {
+  it('publishes a new address to the peers once the spec has it', async () => {
     assert.match(
       await patch('n2', { address: 'n2:9' }),
       /^Conflict: .* its spec now has the address n2:8443$/,
@@ -123,7 +123,7 @@ describe('apiserver/subresources/peer', function () {
     assert.equal(world.peers.findByName('west'), undefined);
   });
 
-  it('is for the member itself, whoever else may do everything', async () => {
+  it('is allowed only to the member itself, not even to an administrator', async () => {
     assert.match(
       await patch('n2', { name: 'west' }, {}, 'n1'),
       /^Forbidden: .* only the member itself changes its name and address/,
@@ -156,7 +156,7 @@ describe('apiserver/subresources/peer', function () {
     });
   }
 
-  it('knows nobody who is gone', async () => {
+  it('refuses a member that was removed', async () => {
     assert.match(await patch('n9', { name: 'west' }), /^NotFound/);
   });
 });

@@ -34,7 +34,7 @@ describe('apiserver: instances that are protected from deletion', () => {
   const inBlue = `${root}/namespaces/blue`;
   const security = { protectedFromDeletion: true };
 
-  it('are not deleted by a rename, nor is any by somebody who may only create', async () => {
+  it('are not deleted by a rename, nor is any by a user who may only create', async () => {
     const path = `${root}/namespaces/default/instances`;
     const build = (name: string, spec: object) => ({
       ...head,
@@ -86,7 +86,7 @@ describe('apiserver: instances that are protected from deletion', () => {
     { by: 'a profile', spec: { image: 'busybox', profiles: ['kept'] }, field: { profiles: null } },
   ];
   for (const { by, spec, field } of cases) {
-    it(`stay, with their namespace, when ${by} says so`, async () => {
+    it(`stay, with their namespace, when ${by} reports it`, async () => {
       const name = `kept-by-${by.replace(' ', '-')}`;
       if (spec.profiles !== undefined) {
         const profile = { ...head, kind: 'Profile', metadata: { name: 'kept' }, spec: { security } };

@@ -145,7 +145,7 @@ describe('quotas and limit ranges', () => {
     assert.deepEqual(await readUsed('crowd'), { 'count/instances.muster.dev': '10' });
   });
 
-  it('let others in for what goes', async () => {
+  it('free quota when objects are deleted', async () => {
     const tenant = await openTenant('tidy', { 'count/instances.muster.dev': '1' });
     assert.deepEqual(
       [(await createInstance(tenant, 'a')).code, (await createInstance(tenant, 'b')).code],
@@ -159,7 +159,7 @@ describe('quotas and limit ranges', () => {
     });
   });
 
-  it('count what instances are allowed, by themselves and by their profiles', async () => {
+  it('count the limits of instances, including those from profiles', async () => {
     const tenant = await openTenant('power', { cpu: '8', memory: '4Gi' });
     const small = { cpus: 2, memory: '1GiB' };
     const unlimited = await createInstance(tenant, 'all', { profiles: [] });
@@ -187,7 +187,7 @@ describe('quotas and limit ranges', () => {
     assert.deepEqual(await readUsed('power'), { cpu: '5', memory: '2Gi' });
   });
 
-  it('are not got around by two changes at once, of which neither alone adds anything', async () => {
+  it('cannot be bypassed by two concurrent changes that each add nothing alone', async () => {
     const tenant = await openTenant('pincer', { cpu: '4' });
     await putProfile(tenant, 'base', { cpus: 2 });
     const own = { profiles: ['base'], resources: { cpus: 2 } };
@@ -385,7 +385,7 @@ describe('quotas and limit ranges', () => {
     );
   });
 
-  it('give instances that say nothing what the limit range says, and refuse what is beyond it', async () => {
+  it("apply a LimitRange's defaults, and refuse values beyond it", async () => {
     const tenant = await openTenant('sized');
     const limits = [
       { type: 'Container', min: { cpu: '1' }, default: { cpu: 2 }, max: { cpu: '4', memory: '1Gi' } },
@@ -407,7 +407,7 @@ describe('quotas and limit ranges', () => {
     assert.equal((await putProfile(tenant, 'huge', { cpus: 5 })).code, 403);
   });
 
-  it('are nothing that a tenant could change, whatever it may do in its namespace', async () => {
+  it('cannot be changed by an administrator of the namespace', async () => {
     const tenant = await openTenant('locked', { secrets: '1' });
     const everything = [{ verbs: ['*'], apiGroups: ['*'], resources: ['*'] }];
     await admin.send('POST', tenant.path('roles', rbacGroup), {
@@ -433,7 +433,7 @@ describe('quotas and limit ranges', () => {
     );
   });
 
-  it('refuse what they could not count', async () => {
+  it('refuse resources that they cannot count', async () => {
     const { body } = await admin.send('POST', '/api/v1/namespaces/default/resourcequotas', {
       metadata: { name: 'wrong' },
       spec: {

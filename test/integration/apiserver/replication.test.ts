@@ -96,7 +96,7 @@ describe('apiserver: who may use a link, and what a standby takes', () => {
     assert.match(await ask(asLink('paris')), /^201 .*"cluster":"paris"/);
   });
 
-  it('lets nobody begin another live move with the wish of an earlier one', async () => {
+  it('refuses to start a live move with the request of an earlier one', async () => {
     const hold = (run: string | null, headers = {}) =>
       patch(`${root}/instances/live`, { spec: { hold: run } }, headers);
     assert.match(await hold(null, asLink('paris')), /^200/);
@@ -129,7 +129,7 @@ describe('apiserver: who may use a link, and what a standby takes', () => {
     for (const answer of await overLink('rome', 'c')) assert.match(answer, /^403/);
   });
 
-  it('lets no tenant give a cluster leave to switch this one off', async () => {
+  it('lets no tenant allow another cluster to fence this one', async () => {
     const write = async (mode: string | null, heir: string | null) => {
       const metadata = { labels: { [replicaModeLabel]: mode }, annotations: { [heirAnnotation]: heir } };
       const type = { 'content-type': 'application/merge-patch+json' };
@@ -185,7 +185,7 @@ describe('apiserver: who may use a link, and what a standby takes', () => {
     return (await admin.send('POST', `${root}/snapshots`, snapshot, asLink(link))).code;
   };
 
-  it('lets a cluster that may only fetch bring no disk, and pass its snapshot off as no other', async () => {
+  it('lets a fetch-only cluster neither send a disk nor disguise its snapshot', async () => {
     for (const link of ['oslo', 'bern'])
       await bind('namespaces/shop/rolebindings', `system:link:${link}`, 'muster:link-source');
     const tries: readonly (readonly [object, object?])[] = [
@@ -212,7 +212,7 @@ describe('apiserver: who may use a link, and what a standby takes', () => {
     assert.equal(await remove('paris', 'e'), 200);
   });
 
-  it('stamps each demotion, and lets nobody else say since when', async () => {
+  it('records the time of each demotion, which no client can set', async () => {
     assert.match(await setMode('spare'), /^422/);
     await setMode('standby', { [replicaClusterAnnotation]: 'paris' });
     const first = await readSince();

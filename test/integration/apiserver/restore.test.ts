@@ -31,7 +31,7 @@ describe('an object that the cluster has lost', () => {
     };
   }
 
-  it('comes back with its uid and its status, and does not say that it was away', async () => {
+  it('restores an object with its UID and status, without the restore marker', async () => {
     const { code, body, text } = await admin.send('POST', tenant.path('instances'), build('web'));
     assert.equal(code, 201, text);
     const { metadata, status } = body as { metadata: { uid: string; annotations?: object }; status: object };
@@ -42,7 +42,7 @@ describe('an object that the cluster has lost', () => {
     assert.deepEqual(metadata.annotations ?? {}, {});
   });
 
-  it('comes back without a status too, as a pool whose uid a host has told', async () => {
+  it('restores an object without a status, such as a pool with a UID from a host', async () => {
     const pool = { apiVersion: 'muster.dev/v1alpha1', kind: 'StoragePool', spec: { driver: 'dir' } };
     const metadata = { name: 'fast', uid, annotations: { [restoreAnnotation]: 'true' } };
     const path = '/apis/muster.dev/v1alpha1/storagepools';
@@ -51,24 +51,24 @@ describe('an object that the cluster has lost', () => {
     assert.equal((body as { metadata: { uid: string } }).metadata.uid, uid);
   });
 
-  it('does not come back in the place of another one', async () => {
+  it('does not restore an object over an existing one', async () => {
     assert.equal((await admin.send('POST', tenant.path('instances'), build('web'))).code, 409);
   });
 
-  it('is checked as any other', async () => {
+  it('validates a restored object like any other', async () => {
     const wrong = { ...build('other'), status: { member: 7 } };
     assert.equal((await admin.send('POST', tenant.path('instances'), wrong)).code, 422);
     const answer = await admin.send('POST', tenant.path('instances'), build('other', { uid: '../etc' }));
     assert.match(answer.text, /metadata\.uid must be its original uid/);
   });
 
-  it('is not brought back by whoever has all rights in its namespace', async () => {
+  it('refuses a restore by an administrator of the namespace', async () => {
     const { code, text } = await tenant.api.send('POST', tenant.path('instances'), build('mine'));
     assert.equal(code, 403, text);
     assert.match(text, /cannot restore resource .* at the cluster scope/);
   });
 
-  it('is a new one when nobody asks for the old one', async () => {
+  it('assigns a new UID unless a restore is requested', async () => {
     const object = build('new', { uid, annotations: {} });
     const { body } = await tenant.api.send('POST', tenant.path('instances'), object);
     const { metadata, status } = body as { metadata: { uid: string }; status?: object };

@@ -196,7 +196,7 @@ describe('apiserver server-side apply over HTTPS', () => {
     assert.deepEqual([warned.code, /duplicate field/.test(String(warned.headers['warning']))], [201, true]);
   });
 
-  it('holds to a resourceVersion and a uid that are given, and ignores the version of what is absent', async () => {
+  it('enforces a given resourceVersion and UID, and ignores the version of a missing object', async () => {
     const name = newName();
     const metadata = (fields: object): object => ({ metadata: { name, ...fields }, spec: { zone: 'b' } });
     const created = await apply(name, { ...metadata({ resourceVersion: '7' }), spec: { zone: 'a' } });
@@ -238,7 +238,7 @@ describe('apiserver server-side apply over HTTPS', () => {
     assert.deepEqual(briefly(last), ['m1 Apply', 'm1 Apply status', 'unknown Update status']);
   });
 
-  it('scales under names of its own', async () => {
+  it('records scaling under a separate field manager', async () => {
     const name = newName();
     await apply(name, { spec: { tier: 'a', replicas: 2 } });
     const scale = `${widgets}/${name}/scale`;
@@ -318,7 +318,7 @@ describe('apiserver server-side apply over HTTPS', () => {
     assert.deepEqual(owners(emptied), []);
   });
 
-  it('puts the oldest of many editors together', async () => {
+  it('merges the oldest of many field managers', async () => {
     const name = newName();
     await api.send('POST', `${widgets}?fieldManager=creator`, widget(name, { spec: { zone: 'z' } }));
     for (let editor = 0; editor < 12; editor += 1) {

@@ -32,7 +32,7 @@ describe('a tenant who wants more rights', () => {
     });
   }
 
-  it('binds no role that somebody else may fill in later', async () => {
+  it('cannot bind a role that does not exist yet', async () => {
     const answers = [await bind('later', 'not-yet'), await bind('later', 'not-yet', 'Role')];
     assert.deepEqual(
       answers.map(({ code }) => code),
@@ -83,7 +83,7 @@ describe('a tenant who wants more rights', () => {
     }
   });
 
-  it('gets nothing by any way of writing roles and bindings', async () => {
+  it('cannot escalate its permissions by writing roles and bindings', async () => {
     const roles = mallory.path('roles', group);
     const bindings = mallory.path('rolebindings', group);
     const role = { apiVersion: `${group}/v1`, kind: 'Role', metadata: { name: 'mine' }, rules: harmless };
@@ -157,13 +157,13 @@ describe('a tenant who wants more rights', () => {
       await admin.send('PATCH', place(), { metadata: { finalizers } }, merge);
     });
 
-    it('does not write what hosts report, such as whose image an image is', async () => {
+    it("cannot write the status that hosts report, such as an image's digest", async () => {
       const status = { status: { digest: `sha256:${'0'.repeat(64)}` } };
       const { code, text } = await mallory.api.send('PATCH', `${place()}/status`, status, merge);
       assert.equal(code, 403, text);
     });
 
-    it('replaces an object, which keeps what holds it', async () => {
+    it('keeps the finalizers when it replaces an object', async () => {
       const { resourceVersion } = (await mallory.api.send('GET', place())).body.metadata;
       const replacement = { ...image, metadata: { ...image.metadata, resourceVersion } };
       const { code, body, text } = await mallory.api.send('PUT', place(), replacement);
@@ -171,7 +171,7 @@ describe('a tenant who wants more rights', () => {
       assert.deepEqual((body.metadata as { readonly finalizers?: unknown }).finalizers, finalizers);
     });
 
-    it('does not let go of what a host still has; whoever may write every status does', async () => {
+    it("cannot remove a host's finalizer, unlike a user who may write every status", async () => {
       await mallory.api.send('DELETE', place());
       const free = { metadata: { finalizers: null } };
       const refused = await mallory.api.send('PATCH', place(), free, merge);
@@ -239,7 +239,7 @@ describe('a tenant who wants more rights', () => {
     assert.deepEqual(codes, [200, 403, 403]);
   });
 
-  it('holds nothing of others by calling it the owner of its own', async () => {
+  it("cannot block the deletion of another's object through an owner reference", async () => {
     const victim = await createTenant({ ...server, namespace: 'victim' });
     const path = victim.path('configmaps', '');
     const { body } = await victim.api.send('POST', path, { metadata: { name: 'mine' } });

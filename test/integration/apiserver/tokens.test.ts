@@ -76,7 +76,7 @@ describe('apiserver: bearer tokens', function () {
     assert.deepEqual([await get('default'), await get('apps')], [200, 403]);
   });
 
-  it('refuses tokens that are not good', async () => {
+  it('refuses invalid tokens', async () => {
     const token = await run('create', 'token', 'bot');
     const [head, body, signature = ''] = token.split('.');
     const forged = [head, body, `${signature.slice(0, -2)}AA`].join('.');
@@ -97,7 +97,7 @@ describe('apiserver: bearer tokens', function () {
     );
   });
 
-  it('voids the tokens of a ServiceAccount that is deleted, also when it is made again', async () => {
+  it('revokes the tokens of a deleted ServiceAccount, also if it is recreated', async () => {
     await run('create', 'serviceaccount', 'passing');
     const token = await run('create', 'token', 'passing');
     assert.notEqual(await whoIs(token), 401);
@@ -166,14 +166,14 @@ describe('apiserver: bearer tokens', function () {
       assert.equal(await read('deployer-token', 'token'), token);
     });
 
-    it('exchanges a token that is taken out of its Secret', async () => {
+    it('replaces a token that is removed from its Secret', async () => {
       const leaked = await readToken('deployer-token');
       await run('patch', 'secret', 'deployer-token', '--type=merge', '-p', '{"data":{"token":null}}');
       assert.equal(await whoIs(leaked), 401);
       assert.notEqual(await whoIs(await readToken('deployer-token', leaked)), 401);
     });
 
-    it('ends the token with its Secret, and both with their ServiceAccount', async () => {
+    it('revokes the token with its Secret, and deletes both with their ServiceAccount', async () => {
       await apply(account('leaver'), secret('leaver'));
       const first = await readToken('leaver-token');
       await run('delete', 'secret', 'leaver-token');
@@ -186,7 +186,7 @@ describe('apiserver: bearer tokens', function () {
       await isGone('leaver-token');
     });
 
-    it('exchanges the token of another ServiceAccount for that of the one that is named now', async () => {
+    it('replaces the token when its Secret names another ServiceAccount', async () => {
       await apply(account('first'), account('second'), secret('first'));
       const former = await readToken('first-token');
       const annotations = {
@@ -205,7 +205,7 @@ describe('apiserver: bearer tokens', function () {
       assert.equal(username, 'system:serviceaccount:default:second');
     });
 
-    it('deletes a Secret that names nobody, and refuses one without a name', async () => {
+    it('deletes a token Secret whose ServiceAccount is missing, and refuses one that names none', async () => {
       await apply(secret('nobody'));
       await isGone('nobody-token');
       const nameless =
@@ -215,7 +215,7 @@ describe('apiserver: bearer tokens', function () {
     });
   });
 
-  it('gives nobody the token of a ServiceAccount for the right to write Secrets', async () => {
+  it('issues no ServiceAccount token to a user who may only write Secrets', async () => {
     await run('create', 'rolebinding', 'ed', '--clusterrole=edit', '--user=ed');
     const secret = (type: string): string => `{apiVersion: v1, kind: Secret, metadata: {name: eds,
       annotations: {kubernetes.io/service-account.name: bot}}, type: ${type}}`;
@@ -228,7 +228,7 @@ describe('apiserver: bearer tokens', function () {
     assert.equal((await create('Opaque')).code, 0);
   });
 
-  it('reviews a token for others, and does not repeat it', async () => {
+  it('answers a TokenReview without echoing the token', async () => {
     const token = await run('create', 'token', 'bot', '--audience', 'elsewhere');
     assert.equal(await whoIs(token), 401);
     const review = (audiences: readonly string[]) =>
@@ -292,7 +292,7 @@ describe('apiserver: bearer tokens', function () {
         .sign(key);
     }
 
-    it('knows a person, and asks the provider once', async () => {
+    it('authenticates an OIDC user, and queries the provider once', async () => {
       for (let count = 0; count < 3; count += 1) {
         assert.deepEqual(await whoIs(await issue({})), {
           username: 'ann@example.org',
@@ -302,7 +302,7 @@ describe('apiserver: bearer tokens', function () {
       assert.deepEqual(pathsAsked, ['/.well-known/openid-configuration', '/keys']);
     });
 
-    it('puts the groups of the provider into those of the cluster, and into none of its own', async () => {
+    it("maps the provider's groups to cluster groups, but never to system groups", async () => {
       assert.deepEqual(await whoIs(await issue({ groups: ['Web Team', 7, 'web'] })), {
         username: 'ann@example.org',
         groups: ['idp:Web Team', 'idp:web', 'web', 'staff', 'system:authenticated'],
@@ -323,7 +323,7 @@ describe('apiserver: bearer tokens', function () {
       });
     });
 
-    it('refuses what the provider did not say, or not to us', async () => {
+    it('refuses a token that is forged or for another audience', async () => {
       const bad = [
         await issue({}, { audience: 'somebody else' }),
         await issue({}, { lifetime: '-1m' }),
@@ -340,7 +340,7 @@ describe('apiserver: bearer tokens', function () {
       );
     });
 
-    it('lets others in while the provider is away', async () => {
+    it('accepts other credentials while the provider is down', async () => {
       provider.closeAllConnections();
       provider.close();
       await patchIssuer('https://127.0.0.1:1');

@@ -70,7 +70,7 @@ describe('apiserver: Instances as Pods, and Members as Nodes', function () {
   const run = (line: string) => succeed(kubectl(), line.split(' '));
 
   for (const program of ['kubectl-1.27', 'kubectl-1.32', 'kubectl']) {
-    it(`lists them with ${program}`, async () => {
+    it(`lists Pods and Nodes with ${program}`, async () => {
       const list = async (line: string) => {
         const [head = '', ...rows] = (await succeed(kubectl(program), line.split(' '))).trim().split('\n');
         return [head, ...rows].map((row) =>
@@ -99,7 +99,7 @@ describe('apiserver: Instances as Pods, and Members as Nodes', function () {
     assert.equal(await run('get nodes -l kubernetes.io/hostname=n1 -o name'), 'node/n1\n');
   });
 
-  it('describes them', async () => {
+  it('describes Pods and Nodes', async () => {
     assert.match(await run('describe pod web'), /^Node: +n1/m);
     assert.match(await run('describe node n1'), /^Non-terminated Pods: +\(1 in total\)/m);
     assert.match(await run('explain pod.status.phase'), /stopped on request\)/);
@@ -151,7 +151,7 @@ describe('apiserver: Instances as Pods, and Members as Nodes', function () {
     assert.deepEqual([code, body.message], [404, 'the subresource nodes/proxy is not supported']);
   });
 
-  it('cordons a member, and has it as it was afterwards', async () => {
+  it('cordons and uncordons a member, which restores its setting', async () => {
     const spec = async () => (await api.send('GET', `${muster}/members/n1`)).body.spec;
     assert.equal(await run('cordon n1'), 'node/n1 cordoned\n');
     assert.match(await run('get nodes'), /Ready,SchedulingDisabled/);
@@ -161,7 +161,7 @@ describe('apiserver: Instances as Pods, and Members as Nodes', function () {
     assert.deepEqual(await spec(), { address: '10.0.0.1:8443', scheduling: 'group' });
   });
 
-  it('takes no other change of them', async () => {
+  it('refuses any other change of a Pod or Node', async () => {
     const refuse = async (line: string) => {
       const { code, stderr } = await kubectl().run(line.split(' '));
       assert.equal(code, 1, line);
@@ -197,7 +197,7 @@ describe('apiserver: Instances as Pods, and Members as Nodes', function () {
     assert.deepEqual(codes, [200, 403, 403, 403]);
   });
 
-  it('keeps an Instance whole that waits for something while its namespace goes', async () => {
+  it('keeps an Instance intact that waits for a finalizer while its namespace is deleted', async () => {
     await api.send('POST', '/api/v1/namespaces', { metadata: { name: 'passing' } });
     const place = `${muster}/namespaces/passing/instances`;
     const head = { apiVersion: 'muster.dev/v1alpha1', kind: 'Instance' };

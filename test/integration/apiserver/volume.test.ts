@@ -3,7 +3,7 @@ import { createTestClient } from '../../support/apiserver/api-client.ts';
 import { startTestApiServer } from '../../support/apiserver/api-server.ts';
 
 describe('apiserver: the snapshot schedule of a volume', () => {
-  it('is refused when it cannot be read', async () => {
+  it('refuses a size that cannot be parsed', async () => {
     const server = await startTestApiServer();
     const admin = createTestClient(server.url, server.adminTls);
     const create = (schedule: string) =>
@@ -24,7 +24,7 @@ describe('apiserver: the snapshot schedule of a volume', () => {
 });
 
 describe('apiserver: the size of a block volume', () => {
-  it('is taken back only as long as the volume has not reached it', async () => {
+  it('allows reverting a larger size only until the volume has grown', async () => {
     const server = await startTestApiServer();
     const admin = createTestClient(server.url, server.adminTls);
     const volumes = '/apis/muster.dev/v1alpha1/namespaces/default/storagevolumes';

@@ -54,7 +54,7 @@ describe('apiserver watches over HTTPS', () => {
   const outline = (events: readonly Seen[]) =>
     events.map(({ type, object }) => `${type} ${object.metadata.name ?? ''}`.trim());
 
-  it('begins with the present state, and goes on with each change', async () => {
+  it('begins with the present state, and continues with each change', async () => {
     await create('a');
     const events = await collect('', 4, async () => {
       await create('b');
@@ -77,7 +77,7 @@ describe('apiserver watches over HTTPS', () => {
     assert.deepEqual(outline(await collect(`resourceVersion=${revision}`, 2)), ['ADDED b', 'MODIFIED b']);
   });
 
-  it('tells of objects that start and stop to match', async () => {
+  it('reports objects that start and stop to match', async () => {
     const revision = await create('a');
     const events = await collect(`resourceVersion=${revision}&labelSelector=on%3Dyes`, 3, async () => {
       await patch('a', { metadata: { labels: { on: 'yes' } } });
@@ -89,7 +89,7 @@ describe('apiserver watches over HTTPS', () => {
     assert.deepEqual(events.at(-1)?.object.metadata.labels, { on: 'yes' }, 'the last state that matched');
   });
 
-  it('marks the end of the present state', async () => {
+  it('sends a bookmark after the initial events', async () => {
     await create('a');
     const query = 'sendInitialEvents=true&resourceVersionMatch=NotOlderThan&allowWatchBookmarks=true';
     const events = await collect(query, 2);
@@ -105,7 +105,7 @@ describe('apiserver watches over HTTPS', () => {
     assert.equal(Number(events[0]?.object.metadata.resourceVersion) > Number(revision), true);
   });
 
-  it('says that a revision is too old', async () => {
+  it('reports that a revision is too old', async () => {
     const revision = await create('a');
     await create('b');
     server.store.compact(server.store.revision);
@@ -114,7 +114,7 @@ describe('apiserver watches over HTTPS', () => {
     assert.deepEqual([event?.type, code, reason], ['ERROR', 410, 'Expired']);
   });
 
-  it('sends its head before there is anything to tell', async () => {
+  it('sends the response headers before the first event', async () => {
     const stop = new AbortController();
     const revision = await create('a');
     const response = await fetchHead(`${configMaps}?watch=1&resourceVersion=${revision}`, stop.signal);
@@ -140,7 +140,7 @@ describe('apiserver watches over HTTPS', () => {
     await second;
   });
 
-  it('writes rows into a watch of kubectl', async () => {
+  it('sends table rows in a watch of kubectl', async () => {
     await create('a');
     const accept = 'application/json;as=Table;v=v1;g=meta.k8s.io,application/json';
     const stop = new AbortController();

@@ -53,7 +53,7 @@ describe('apiserver: the web page, and other pages', function () {
     assert.equal(nonces.size, 3);
   });
 
-  it('leads a browser there, and leaves programs the list of paths', async () => {
+  it('redirects a browser to the page, and returns the path list to other clients', async () => {
     assert.equal((await get('/', { accept: 'text/html,*/*' })).headers['location'], '/ui/');
     assert.equal((await get('/ui?a=b')).headers['location'], '/ui/?a=b');
     assert.match((await bench.admin.send('GET', '/')).text, /"paths"/);
@@ -65,7 +65,7 @@ describe('apiserver: the web page, and other pages', function () {
     ['a-1.js', 'identity', [undefined, 'plain']],
     ['b-2.css', 'br', [undefined, 'css']],
   ] as const) {
-    it(`serves ${name} to who accepts ${accepted}`, async () => {
+    it(`serves ${name} to a client that accepts ${accepted}`, async () => {
       const { text, headers } = await get(`/ui/assets/${name}`, { 'accept-encoding': accepted });
       assert.deepEqual([headers['content-encoding'], text], want);
       assert.match(String(headers['cache-control']), /immutable/);
@@ -77,7 +77,7 @@ describe('apiserver: the web page, and other pages', function () {
       assert.equal((await get(`/ui/assets/${name}`)).code, 404, name);
   });
 
-  it('follows the folder without a restart, and says when it is missing', async () => {
+  it('follows the directory without a restart, and says when it is missing', async () => {
     writeFileSync(join(directory, 'web/index.html'), 'new');
     assert.equal((await get('/ui/')).text, 'new');
     rmSync(join(directory, 'web'), { recursive: true });
@@ -136,7 +136,7 @@ describe('apiserver: the web page, and other pages', function () {
       await assert.rejects(open(plain, headers), /403/);
   });
 
-  it('never lets what comes from a guest be a page', async () => {
+  it("never serves a guest's content as HTML", async () => {
     await bench.admin.send('POST', maps, { metadata: { name: 'guest' } });
     const { code, headers } = await bench.admin.send('GET', `${maps}/guest/file`);
     assert.deepEqual(

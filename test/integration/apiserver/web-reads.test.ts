@@ -48,7 +48,7 @@ describe('apiserver: what the web page reads', function () {
     });
   }
 
-  it('leaves them out of the other forms too', async () => {
+  it('leaves out managedFields in the other response formats too', async () => {
     const forms = ['Table', 'PartialObjectMetadataList'].map(
       (as) => `application/json;as=${as};g=meta.k8s.io;v=v1`,
     );
@@ -82,7 +82,7 @@ describe('apiserver: what the web page reads', function () {
     );
   });
 
-  it('tells what all use, a tenant what is hers, and asks each member that is online once', async () => {
+  it("reports all usage to an administrator and a tenant's own to the tenant, with one request to each online member", async () => {
     for (const [index, online] of ['True', 'True', 'False'].entries()) {
       const name = `n${index + 1}`;
       await create(`${musterPath}/members`, 'Member', name, { address: `${name}:8443` });

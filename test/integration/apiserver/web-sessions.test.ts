@@ -37,7 +37,7 @@ describe('apiserver: sessions of the web page', function () {
   });
   after(() => bench.close());
 
-  it('tells a stranger where they are', async () => {
+  it('identifies the cluster to an unauthenticated client', async () => {
     const want = { member: 'member-1', version: '0.0.0-test', hasOidc: false, hasQuorum: true };
     assert.deepEqual([await bench.stateOf(''), await bench.stateOf('__Host-muster=x')], [want, want]);
   });
@@ -73,7 +73,7 @@ describe('apiserver: sessions of the web page', function () {
     assert.match((await bench.signIn({ code: late })).body.message, /older than five minutes/);
   });
 
-  it("does not let somebody else's link take the place of a session", async () => {
+  it("does not let another user's link take the place of a session", async () => {
     const cookie = cookieOf(await bench.signIn({ token: await bench.tokenFor('victim') }));
     const code = await bench.issueCode();
     const refused = await bench.browser.send('POST', '/ui/session', { code }, { cookie });
@@ -125,7 +125,7 @@ describe('apiserver: sessions of the web page', function () {
     );
   });
 
-  it('gives no code to a stranger, a cookie, a member, or for somebody else', async () => {
+  it('issues no sign-in code to an anonymous client, a session or a member, or under impersonation', async () => {
     const { url, pki } = bench.server;
     const member = createTestClient(url, { caPem: pki.caPem, ...(await pki.issueMember('n2')) });
     const answers = [
@@ -168,7 +168,7 @@ describe('apiserver: sessions of the web page', function () {
     });
   });
 
-  it('ends with the authority that has signed the certificate', async () => {
+  it('ends when the CA that signed its certificate is retired', async () => {
     const former = await createTestPki();
     const { pki } = bench.server;
     bench.server.trust([pki.caPem, former.caPem]);
@@ -204,7 +204,7 @@ describe('apiserver: sessions of the web page', function () {
     assert.equal((await ask(used)).code, 401);
   });
 
-  it('lets everybody list and end their own, and no others', async () => {
+  it('lets users list and end only their own Sessions', async () => {
     const tls = await bench.server.tlsFor('bob');
     const [first, second, admins] = [
       await bench.cookieFor(tls),
@@ -239,14 +239,14 @@ describe('apiserver: sessions of the web page', function () {
     assert.equal((await bench.admin.send('POST', sessions, again)).code, 403);
   });
 
-  it('keeps only so many for the accounts of one namespace', async () => {
+  it('limits the number of Sessions for the ServiceAccounts of one namespace', async () => {
     const tokens = [await bench.tokenFor('one'), await bench.tokenFor('two')];
     for (let count = 0; count < maxPerOwner + 3; count += 1) await bench.signIn({ token: tokens[count % 2] });
     const { items } = (await bench.admin.send('GET', sessions)).body;
     assert.equal(items.filter(({ spec }) => spec['by'] === 'Token').length, maxPerOwner);
   });
 
-  it('goes on without a quorum, but lets nobody new in', async () => {
+  it('keeps Sessions working without a quorum, but refuses new sign-ins', async () => {
     const [cookie, code] = [await bench.cookieFor(), await bench.issueCode()];
     const { store } = bench.server;
     store.setLeadership(undefined, undefined);
@@ -265,7 +265,7 @@ describe('apiserver: sessions of the web page', function () {
     }
   });
 
-  it('names its authority to browsers, which then offer no other certificates', async () => {
+  it('names its CA to browsers, so that they offer no other client certificates', async () => {
     const { stdout } = await promisify(execFile)('sh', [
       '-c',
       `openssl s_client -connect ${new URL(bench.server.url).host} </dev/null`,

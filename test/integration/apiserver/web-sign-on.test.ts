@@ -101,7 +101,7 @@ describe('apiserver: single sign-on to the web page', function () {
       assert.equal((await finish(await begin(next))).location, '/ui/', next);
   });
 
-  it("takes nothing that is of another's attempt, or not for this cluster", async () => {
+  it("refuses a response for another sign-in attempt or another cluster", async () => {
     const [own, other] = [await begin(), await begin()];
     const used = await begin();
     await finish(used);

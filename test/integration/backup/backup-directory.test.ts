@@ -49,7 +49,7 @@ for (const isEncrypted of [false, true])
       await assert.rejects(dir.check(stored, signal), /is missing/);
     });
 
-    it('are not there when their source fails', async () => {
+    it('are not created if their source fails', async () => {
       async function* failing() {
         yield await Promise.resolve(content);
         throw new Error('the member is gone');
@@ -58,7 +58,7 @@ for (const isEncrypted of [false, true])
       assert.deepEqual(await readdir(path.dirname(file)), []);
     });
 
-    it('are not written through a link that somebody has put there', async () => {
+    it('are not written through a link that a user has put there', async () => {
       const [elsewhere, victim] = [path.join(directory, 'etc'), path.join(directory, 'etc', 'victim')];
       await mkdir(elsewhere);
       await writeFile(victim, 'kept');
@@ -71,14 +71,14 @@ for (const isEncrypted of [false, true])
       assert.deepEqual([await readdir(elsewhere), await readFile(victim, 'utf8')], [['victim'], 'kept']);
     });
 
-    it('are not waited for where a pipe has their name', async () => {
+    it('do not block on a FIFO with their name', async () => {
       const stored = await write();
       await rm(file);
       execFileSync('mkfifo', [file]);
       await assert.rejects(dir.check(stored, signal), /is missing/);
     });
 
-    it('are not looked for outside of their folder', async () => {
+    it('are not looked for outside of their directory', async () => {
       await assert.rejects(dir.check({ ...(await write()), file: '../one/store.tar' }, signal), /is missing/);
     });
   });

@@ -88,7 +88,7 @@ describe('backup: an instance that goes before its turn', () => {
     });
   }
 
-  it('is not missed for a rename before the backup', async () => {
+  it('is not reported as missing if it was renamed before the backup', async () => {
     assert.equal((await backUp('tell', [], [build('shop', 'former')])).reason, undefined);
   });
 

@@ -17,7 +17,7 @@ describe('base/tar/plain-files', () => {
     archive = Buffer.concat([await stream(601), packTexts(Object.entries(texts), 1_700_000_000_000)]);
   });
 
-  it('writes what others read', () => {
+  it('writes archives that GNU tar reads', () => {
     const tar = (...words: readonly string[]): string =>
       execFileSync('tar', words, { input: archive, encoding: 'utf8' });
     assert.equal(tar('-tf', '-'), 'backup/disk\nbackup/empty\nbackup/index.json\n');
@@ -33,7 +33,7 @@ describe('base/tar/plain-files', () => {
     for (const sizeBytes of [600, 602]) await assert.rejects(stream(sizeBytes), /changed while it was read/);
   });
 
-  it('refuses a file that is cut off, and what is no archive', () => {
+  it('refuses a truncated file, and one that is not an archive', () => {
     for (const length of [700, 1_536, 100])
       assert.throws(() => parseTar(archive.subarray(0, length)), /is truncated/);
     assert.throws(() => parseTar(Buffer.alloc(2_000, 'x')), /not a tar archive/);

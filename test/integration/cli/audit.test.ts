@@ -129,7 +129,7 @@ describe('cli: muster audit', function () {
     }
   });
 
-  it('is closed to who may edit a namespace, and to a right to one name', async () => {
+  it('is refused to a namespace editor, and to a permission on a single name', async () => {
     const editor = await createTenant({ ...server, namespace: 'blue', clusterRole: 'edit' });
     const rbac = '/apis/rbac.authorization.k8s.io/v1/namespaces/blue';
     const rules = [{ apiGroups: ['*'], resources: ['*'], verbs: ['*'], resourceNames: ['web'] }];

@@ -70,12 +70,12 @@ describe('cli: roles, groups, and who may do what', function () {
     rmSync(directory, { recursive: true, force: true });
   });
 
-  it('refuses at once a link that is none, or is named in the wrong way', async () => {
+  it('refuses a malformed or wrongly named link at once', async () => {
     await refuse(admin, 'copy web rome: -n blue', /cluster link "rome" does not exist/);
     await refuse(admin, 'list rome:', /muster --cluster rome list/);
   });
 
-  it('grants roles, and nobody more than they have', async () => {
+  it("grants roles, but none beyond the caller's permissions", async () => {
     await run(admin, 'auth grant ann manager -n blue');
     await run(admin, 'auth grant group:ops operator --cluster-wide');
     await run(admin, 'auth grant serviceaccount:red/ci viewer -n red');
@@ -117,7 +117,7 @@ describe('cli: roles, groups, and who may do what', function () {
     );
   });
 
-  it('keeps groups, also of an identity provider', async () => {
+  it('manages groups, including those of an identity provider', async () => {
     await run(admin, 'auth group add ops olga');
     await refuse(admin, 'auth group map ops SRE', /set spec.oidc/);
     const oidc = { issuerURL: 'https://127.0.0.1:1', clientID: 'muster', groupsClaim: 'groups' };
@@ -132,7 +132,7 @@ describe('cli: roles, groups, and who may do what', function () {
     assert.deepEqual(body.spec, { oidc: { ...oidc, groupMappings: [] } });
   });
 
-  it('says who can, and what somebody can', async () => {
+  it('lists who has a permission, and which permissions a user has', async () => {
     const withoutBinding = (row: string): string => row.replace(/ \| \S+-[0-9a-f]{10}/, '');
     const rowsOf = async (who: Muster, line: string) =>
       readRows(await run(who, line))
@@ -152,7 +152,7 @@ describe('cli: roles, groups, and who may do what', function () {
     await refuse(admin, 'auth who-can delete instanse', /unknown kind "instanse"/);
   });
 
-  it('answers as requests are decided', async () => {
+  it("agrees with the authorizer's decisions", async () => {
     const users = {
       ann: [],
       olga: ['ops'],

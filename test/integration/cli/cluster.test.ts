@@ -137,7 +137,7 @@ describe('cli: muster cluster', function () {
     await refuse(['cluster', 'set', 'n1'], /specify what to set: n1 KEY=VALUE/);
   });
 
-  it('keeps groups', async () => {
+  it('manages cluster groups', async () => {
     await run('cluster', 'group', 'create', 'gpu', '--description', 'with cards');
     await run('cluster', 'group', 'create', 'default');
     await run('cluster', 'group', 'add', 'n2', 'gpu');
@@ -153,7 +153,7 @@ describe('cli: muster cluster', function () {
     assert.equal(await clusterApi.get(clusterGroups, { name: 'gpu' }, signal), undefined);
   });
 
-  it('edits from standard input, and says where what it got is wrong', async () => {
+  it('edits from standard input, and reports the position of an error', async () => {
     const { code, stderr } = await muster(
       ['cluster', 'edit', 'n2'],
       'address: 192.0.2.2:8443\ndescription: back\n',
@@ -178,14 +178,14 @@ describe('cli: muster cluster', function () {
     return clusterApi.mergePatch(members, { name: 'n2' }, { status }, { subresource: 'status' }, signal);
   };
 
-  it('lists instances that only a host knows', async () => {
+  it('lists stray instances', async () => {
     await reportStrays('web');
     assert.match(await run('stray', 'list'), /^ID .*\ndefault_web_1 +default +web +n2 +Running +Unknown/);
     await refuse(['stray', 'adopt', 'nope'], /no host has a stray "nope"/);
     await refuse(['stray', 'discard', 'web'], /stdin is not a terminal; to confirm, pass --yes/);
   });
 
-  it('takes up again what only a host knows', async () => {
+  it('adopts a stray instance', async () => {
     await run('stray', 'adopt', 'default/web');
     const found = await clusterApi.get(instances, { namespace: 'default', name: 'web' }, signal);
     assert.deepEqual([found?.metadata.uid, found?.metadata.labels], [uid, { tier: 'front' }]);
@@ -196,7 +196,7 @@ describe('cli: muster cluster', function () {
     );
   });
 
-  it('takes up all others beside one whose name is taken', async () => {
+  it('adopts the other strays although the name of one is taken', async () => {
     await reportStrays('web', 'worker');
     await refuse(
       ['stray', 'adopt', '--all'],
@@ -207,7 +207,7 @@ describe('cli: muster cluster', function () {
     await clusterApi.delete(instances, worker, {}, signal);
   });
 
-  it('removes what somebody discards, once its host has done it', async () => {
+  it('discards a stray, and waits until its host has removed it', async () => {
     const discarding = muster(['stray', 'discard', 'default_web_1', '--yes']);
     const asked = await eventually('n2 is told', 20_000, async () => {
       const annotations = (await clusterApi.get(members, { name: 'n2' }, signal))?.metadata.annotations;
@@ -223,7 +223,7 @@ describe('cli: muster cluster', function () {
     await clusterApi.delete(instances, { namespace: 'default', name: 'web' }, {}, signal);
   });
 
-  it('gives devices to an instance and takes them away, in the words of LXD', async () => {
+  it("adds and removes devices with LXD's syntax", async () => {
     const name = { namespace: 'default', name: 'devices' };
     const { apiVersion, kind } = instances;
     await clusterApi.create(
@@ -255,7 +255,7 @@ describe('cli: muster cluster', function () {
     await clusterApi.delete(instances, name, {}, signal);
   });
 
-  it('has how many CPUs take the place of which ones', async () => {
+  it('replaces a CPU set with a CPU count', async () => {
     const name = { namespace: 'default', name: 'limited' };
     const { apiVersion, kind } = instances;
     const spec = { image: 'busybox', resources: { cpuSet: '0-1', memory: '1Gi' } };
@@ -266,7 +266,7 @@ describe('cli: muster cluster', function () {
     await clusterApi.delete(instances, name, {}, signal);
   });
 
-  it('removes nothing by force that nobody has confirmed', async () => {
+  it('requires confirmation for a forced removal', async () => {
     await refuse(['cluster', 'remove', 'n2', '--force'], /stdin is not a terminal; to confirm, pass --yes/);
     assert(await clusterApi.get(members, { name: 'n2' }, signal));
   });

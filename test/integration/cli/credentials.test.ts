@@ -158,7 +158,7 @@ describe('cli: credentials in a kubeconfig', function () {
     assert.match(stderr, /^session expired\nmuster: credential plugin \S+ failed with exit code 7\n$/);
   });
 
-  it('says what is wrong with a plugin without quoting its output', async () => {
+  it('reports what is wrong with a plugin without quoting its output', async () => {
     const assertFails = (message: RegExp, more: object = {}) => {
       const { plugin } = readAccess([configure({ exec: { ...exec, ...more } })]);
       assert.ok(plugin);

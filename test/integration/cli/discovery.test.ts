@@ -82,7 +82,7 @@ describe('cli: discovery on a local network', function () {
     ]);
   });
 
-  it('is told of a wrong passphrase, and why it is not let in', async () => {
+  it('reports a wrong passphrase, and the reason for a refusal', async () => {
     const outputs = await Promise.all([
       join(1, 'lusab babad gutih tugad', 'second'),
       join(2, passphrase, 'refused'),
@@ -91,7 +91,7 @@ describe('cli: discovery on a local network', function () {
     assert.match(outputs[1], /first refused this host: the operator declined/);
   });
 
-  it('ends the session when somebody guesses', async () => {
+  it('ends the session after repeated wrong passphrases', async () => {
     const guess = `
       const { connect } = require('node:net');
       const one = () => new Promise((done) => {

@@ -72,7 +72,7 @@ describe('cli/init: where a member cannot be made', () => {
     assert.equal(planHeldMember({ dataDir, preseed: '-' }), undefined);
   });
 
-  it('refuses a name that the token does not give', async () => {
+  it("refuses a name that differs from the token's", async () => {
     const token = encodeJoinToken({
       serverName: 'n7',
       fingerprint: 'a'.repeat(64),

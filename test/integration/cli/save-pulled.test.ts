@@ -31,7 +31,7 @@ describe('cli/instance/save-pulled', () => {
     assert.equal(await readFile(at('mine'), 'utf8'), 'old');
   });
 
-  it('keeps what was there when the rest does not come', async () => {
+  it('keeps the existing file if the download is incomplete', async () => {
     function* cutOff(): Generator<string> {
       yield 'half';
       throw new Error('aborted');
@@ -40,7 +40,7 @@ describe('cli/instance/save-pulled', () => {
     assert.deepEqual([await readFile(at('mine'), 'utf8'), await readdir(directory)], ['old', ['mine']]);
   });
 
-  it('leaves a pipe what it is', async () => {
+  it('does not replace a FIFO', async () => {
     execFileSync('mkfifo', [at('pipe')]);
     const { mode } = await stat(at('pipe'));
     const [read] = await Promise.all([readFile(at('pipe'), 'utf8'), save('pipe')]);

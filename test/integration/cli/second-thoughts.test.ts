@@ -42,7 +42,7 @@ describe('cli: commands that do more, or less, than they seem to', function () {
     assert.equal((await muster('project clear-replica blue --force')).code, 0);
   });
 
-  it('says that Git may undo a command, and passes its label to no heir', async () => {
+  it('warns that Git may undo a command, and does not copy its label in a rename', async () => {
     for (const line of ['move web rome:', 'rename web shop --no-wait'])
       assert.match(
         (await muster(`${line} -n blue`)).stderr,
@@ -103,7 +103,7 @@ describe('cli: commands that do more, or less, than they seem to', function () {
     devices: { store: { type: 'disk', disk: { path: '/srv', volume } } },
   });
 
-  it('shows no wish among the settings that has been carried out', async () => {
+  it('hides completed requests from the settings', async () => {
     const spec = { image: 'i', rebuild: 'once', restore: { snapshot: 'good' } };
     await make('Instance', 'done', spec, { rebuilt: spec.rebuild, restored: spec.restore });
     await make('Instance', 'due', spec);
@@ -111,7 +111,7 @@ describe('cli: commands that do more, or less, than they seem to', function () {
     assert.match((await muster('config show due -n blue')).stdout, /rebuild: once\nrestore:/);
   });
 
-  it('tells of the wishes that will still erase a disk, and how to take them back', async () => {
+  it('warns of pending requests that will erase a disk, and how to cancel them', async () => {
     assert.doesNotMatch((await muster('info done -n blue')).stdout, /^Due/m);
     assert.match((await muster('info due -n blue')).stdout, /^Due: .*spec.rebuild.*\nDue: .*spec.restore/m);
   });
@@ -135,7 +135,7 @@ describe('cli: commands that do more, or less, than they seem to', function () {
     assert.match((await muster(`stray discard ${stray.id} -y --member m2`)).stderr, /^m2 is offline/);
   });
 
-  it('copies no two files of one name into one folder', async () => {
+  it('copies no two files of one name into one directory', async () => {
     for (const line of ['push a/x b/x web/srv/', 'pull web/x db/x .'])
       assert.match((await muster(`file ${line}`)).stderr, /would overwrite each other/);
   });
@@ -190,7 +190,7 @@ describe('cli: commands that do more, or less, than they seem to', function () {
     );
   });
 
-  it('shows that a volume was deleted, and does not let a detach take its files', async () => {
+  it('shows that a volume was deleted, and refuses a detach that would erase it', async () => {
     await make('Instance', 'last', withVolume('doomed'));
     await api.send('DELETE', await make('StorageVolume', 'doomed', { pool: 'local' }));
     assert.match((await muster('volume list -n blue')).stdout, /doomed .*Deleting/);

@@ -7,7 +7,7 @@ import { type TestClient, createTestClient } from '../../support/apiserver/api-c
 import { type TestApiServer, startTestApiServer } from '../../support/apiserver/api-server.ts';
 import { musterAs, type Muster } from '../../support/clients/muster-as.ts';
 
-describe('cli: slips of somebody who is new', function () {
+describe('cli: slips of a user who is new', function () {
   this.timeout(60_000);
   const apiVersion = 'muster.dev/v1alpha1';
   const inBlue = `/apis/${apiVersion}/namespaces/blue`;
@@ -76,7 +76,7 @@ describe('cli: slips of somebody who is new', function () {
       /^muster: n2 is a member name: to move the instance there, run "muster move web --target n2"; to rename it/,
     ));
 
-  it('says what a name is like, and leaves no volume behind', async () => {
+  it('explains the rules for a name, and leaves no volume behind', async () => {
     await refuse(
       'launch small My_Box -v data:/data',
       /^muster: Instance "My_Box" is invalid: its name must consist of lower-case [^\n]* last\n$/,
@@ -108,7 +108,7 @@ describe('cli: slips of somebody who is new', function () {
       assert.equal(code, 0, stderr);
   });
 
-  it('shows what a tenant wrote, and lets no terminal obey it', async () => {
+  it("escapes terminal control characters in a tenant's text", async () => {
     const spec = { image: 'small', description: 'x\u001b[2J\u009b2J\nState: Fake' };
     const instance = { apiVersion, kind: 'Instance', metadata: { name: 'sly' }, spec };
     assert.equal((await api.send('POST', `${inBlue}/instances`, instance)).code, 201);
@@ -122,11 +122,11 @@ describe('cli: slips of somebody who is new', function () {
     assert.equal(stdout, 'sly,"x\\u001b[2J\\u009b2J\nState: Fake"\n');
   });
 
-  it('knows a namespace that is missing from one that is empty', async () => {
+  it('distinguishes a missing namespace from an empty one', async () => {
     assert.match((await muster('list -n bleu')).stderr, /^muster: .*"bleu" does not exist/);
   });
 
-  it('says how an image of a remote is written', () =>
+  it('explains the syntax for an image of a remote', () =>
     refuse('launch nginx', /for a remote image, write .*docker:nginx/));
 
   it('says what copies files', () => refuse('cp ./note web:/root', /"muster file push /));

@@ -118,7 +118,7 @@ describe('cli: muster ui', function () {
     tls.destroy();
   });
 
-  it('lets nobody in without the code', async () => {
+  it('lets no user in without the code', async () => {
     assert.match(link.href, /^http:\/\/muster-\w{16}\.localhost:\d+\/ui\/login#code=/);
     for (const path of [maps, `/ui/..${maps}`, `/ui/%2e%2e${maps}`, '/ui/sessions', `//ui/${maps}`])
       assert.equal((await ask('GET', path, {})).code, 401, path);
@@ -147,7 +147,7 @@ describe('cli: muster ui', function () {
     assert.equal((await ask('POST', '/ui/codes')).code, 403);
   });
 
-  it('refuses other names, other pages and other users, though they have the cookie', async () => {
+  it('refuses other host names, origins and local users, although they have the cookie', async () => {
     for (const headers of [
       { host: `other.example:${link.port}` },
       { origin: 'http://localhost:1' },
@@ -163,7 +163,7 @@ describe('cli: muster ui', function () {
     await assert.rejects(once(createServer().listen(Number(link.port), '::1'), 'listening'));
   });
 
-  it('goes on with another member when its own falls silent', async () => {
+  it('switches to another member when its own stops responding', async () => {
     const seen = await watch();
     state.isOff = true;
     for (const socket of sockets) socket.unpipe();
@@ -171,7 +171,7 @@ describe('cli: muster ui', function () {
     assert.equal(await seen.closed, 1006);
   });
 
-  it('ends what is open at a sign-out, and prints a new link', async () => {
+  it('closes open connections at sign-out, and prints a new link', async () => {
     const seen = await watch();
     assert.doesNotMatch((await ask('DELETE', '/ui/session')).text, /admin/);
     await seen.closed;

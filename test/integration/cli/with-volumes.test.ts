@@ -64,7 +64,7 @@ describe('cli: an instance with its volumes, on simulated hosts', function () {
   });
   after(() => sim.daemons[Symbol.asyncDispose]());
 
-  it('says which volume a plain snapshot leaves out', async () => {
+  it('reports which volume a plain snapshot leaves out', async () => {
     assert.match(await muster('snapshot db plain'), /volume data at \/data .*--with-volumes/);
     assert.match(await muster('info db'), /plain .*one instant; without data/);
     await sim.remove(snapshots, 'db.plain');

@@ -50,7 +50,7 @@ interface Built {
 }
 
 describe('clients/kustomize.yaml', () => {
-  it('lets references follow a prefix, and leaves the names of what is elsewhere', () => {
+  it('applies a name prefix to references, except to objects outside the kustomization', () => {
     const directory = mkdtempSync(join(tmpdir(), 'muster-kustomize-'));
     try {
       copyFileSync(join(root, 'clients/kustomize.yaml'), join(directory, 'muster.yaml'));

@@ -64,7 +64,7 @@ describe('consensus: disks that run full', function () {
       assert.rejects(write(`new-${Math.random()}`), noSpace),
     );
 
-  it('goes on while the disk of a follower is full, and takes it in again', async () => {
+  it("continues while a follower's disk is full, and lets it catch up afterwards", async () => {
     const follower = await get().follower();
     await fill([follower], 0);
     await eventually('a full disk', limitMs, async () => {
@@ -79,7 +79,7 @@ describe('consensus: disks that run full', function () {
     await follower.consensus.store.waitForRevision(revision, AbortSignal.timeout(limitMs));
   });
 
-  it('lets a member lead whose disk has room', async () => {
+  it('transfers leadership to a member with free disk space', async () => {
     const former = await get().leader();
     await fill([former], 50);
     await eventually('another leader', limitMs, async () => {
@@ -88,7 +88,7 @@ describe('consensus: disks that run full', function () {
     await eventually('a create that is taken', limitMs, () => write('elsewhere'));
   });
 
-  it('refuses what grows while a majority has little room, and takes it again when it has', async () => {
+  it('refuses growing writes while a majority is short of disk space, and accepts them afterwards', async () => {
     await write('old', 5_000);
     const [first, second] = get().members;
     assert(first !== undefined && second !== undefined);

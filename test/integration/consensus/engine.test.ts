@@ -46,7 +46,7 @@ describe('consensus/engine', function () {
     );
   });
 
-  it('answers a result of several messages whole', async () => {
+  it('returns all rows of a result that spans several messages', async () => {
     cluster = await startEngineCluster(1);
     const connection = await firstNode(cluster).connect();
     await connection.exec('CREATE TABLE t(a INTEGER PRIMARY KEY, b BLOB)', [], deadline());
@@ -60,7 +60,7 @@ describe('consensus/engine', function () {
     );
   });
 
-  it('goes on after a refused statement', async () => {
+  it('continues after a refused statement', async () => {
     cluster = await startEngineCluster(1);
     const connection = await firstNode(cluster).connect();
     await assert.rejects(connection.exec('NONSENSE', [], deadline()), /syntax error/);
@@ -134,7 +134,7 @@ describe('consensus/engine', function () {
     await assert.rejects(leader.assignRole('2', 'voter', AbortSignal.timeout(3_000)));
   });
 
-  it('hangs up on who holds the key of no member, and goes on', async () => {
+  it('disconnects a peer whose key belongs to no member, and continues', async () => {
     const { certPem, keyPem } = await (await createTestPki()).issueMember('n2');
     cluster = await startEngineCluster(1);
     const { link } = firstNode(cluster);
@@ -171,7 +171,7 @@ describe('consensus/engine', function () {
     await assert.rejects(leader.exec('INSERT INTO t VALUES(1)', [], AbortSignal.timeout(2_000)));
   });
 
-  it('opens streams anew that hang without being closed', async () => {
+  it('reopens streams that hang without being closed', async () => {
     const proxies: HoldingProxy[] = [];
     try {
       cluster = await startEngineCluster(2, {
@@ -195,7 +195,7 @@ describe('consensus/engine', function () {
     }
   });
 
-  it('answers requests that come at the same time, and drops one that is given up in the queue', async () => {
+  it('answers concurrent requests, and drops one that is aborted in the queue', async () => {
     cluster = await startEngineCluster(1);
     const connection = await firstNode(cluster).connect();
     const gaveUp = new AbortController();
@@ -211,7 +211,7 @@ describe('consensus/engine', function () {
     assert.equal(connection.closed, false);
   });
 
-  it('comes back from a snapshot and the log behind it', async () => {
+  it('recovers from a snapshot and the log after it', async () => {
     cluster = await startEngineCluster(1);
     const node = firstNode(cluster);
     const connection = await node.connect();

@@ -81,21 +81,21 @@ describe('native/muster-dqlite', function () {
     },
   ];
   for (const { name, args, code, says } of refusals) {
-    it(`refuses ${name} in a sentence`, async () => {
+    it(`refuses ${name} with a clear message`, async () => {
       const ended = await endOf(start(args));
       assert.equal(ended.code, code);
       assert.match(ended.complaint, says);
     });
   }
 
-  it('refuses a damaged log in a sentence', async () => {
+  it('refuses a damaged log with a clear message', async () => {
     await writeFile(path.join(directory, '0000000000000001-0000000000000009'), 'not a segment at all');
     const { code, complaint } = await endOf(startNode());
     assert.equal(code, 1);
     assert.match(complaint, /0000000000000001-0000000000000009 is damaged/);
   });
 
-  it('answers for three functions of libc, and for none of another library', async () => {
+  it('interposes three functions of libc, and none of another library', async () => {
     const { stdout } = await promisify(execFile)('nm', ['-D', '--defined-only', helperPath]);
     const functions = [...stdout.matchAll(/ [TW] (\S+)$/gm)].map(([, name]) => name);
     assert.deepEqual(functions, ['bind', 'getsockopt', 'posix_fallocate']);
@@ -117,7 +117,7 @@ describe('native/muster-dqlite', function () {
     await stopNode(await startReadyNode());
   });
 
-  it('stops in order on SIGTERM and gives its socket away', async () => {
+  it('stops gracefully on SIGTERM, and releases its socket', async () => {
     const child = await startReadyNode();
     const { mode } = await stat(`${root}/engine.sock`);
     assert.equal(mode & 0o777, 0o600);
@@ -146,7 +146,7 @@ describe('native/muster-dqlite', function () {
     assert.equal(code, 9);
   });
 
-  it('sets room aside, once, and says when it cannot', async () => {
+  it('reserves disk space once, and reports when it cannot', async () => {
     const file = path.join(root, 'reserve');
     const reserve = (bytes: number) =>
       endOf(start(['reserve', '--reserve', file, '--reserve-bytes', String(bytes)]));
@@ -161,7 +161,7 @@ describe('native/muster-dqlite', function () {
     assert.equal((await stat(file)).blocks * 512, 8 * mebibyte);
   });
 
-  it('goes on with what was set aside when another takes every byte', async () => {
+  it('continues on its reserved space when another program fills the disk', async () => {
     const unmount = await mountSmallDisk(root, 96);
     try {
       await mkdir(directory);

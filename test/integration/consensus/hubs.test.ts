@@ -96,7 +96,7 @@ describe('consensus/peer, members without a replica', function () {
     });
   });
 
-  it('go on and lose nothing when their hub stops, and when the leader does', async () => {
+  it('continue and lose nothing when their hub stops, and when the leader does', async () => {
     const [spare] = spares;
     assert.ok(spare);
     const { store } = spare.consensus;

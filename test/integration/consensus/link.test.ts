@@ -49,7 +49,7 @@ describe('consensus/link', function () {
     api.close();
   });
 
-  it('leads HTTP/2 to the API server, with the address of the client', async () => {
+  it("routes HTTP/2 to the API server, with the client's address", async () => {
     const session = connectHttp2(`https://127.0.0.1:${link.port}`, { rejectUnauthorized: false });
     const stream = session.request({ ':path': '/' });
     stream.setEncoding('utf8');
@@ -59,7 +59,7 @@ describe('consensus/link', function () {
     assert.deepEqual([body, remotes.at(-1)], ['http/2.0', '127.0.0.1']);
   });
 
-  it('leads HTTP/1.1 to the API server', async () => {
+  it('routes HTTP/1.1 to the API server', async () => {
     const body = await new Promise<string>((resolve, reject) => {
       get(`https://127.0.0.1:${link.port}/`, { rejectUnauthorized: false, agent: false }, (response) => {
         response.setEncoding('utf8').on('data', resolve);
@@ -68,7 +68,7 @@ describe('consensus/link', function () {
     assert.equal(body, 'http/1.1');
   });
 
-  it('leads the members’ own protocol to the server of peers', async () => {
+  it('routes the peer protocol to the peer server', async () => {
     const socket = connectTls({
       host: '127.0.0.1',
       port: link.port,
@@ -82,7 +82,7 @@ describe('consensus/link', function () {
     assert.equal(answer.toString(), 'peer:hello');
   });
 
-  it('gives a Raft connection away together with what it has read', async () => {
+  it('hands over a Raft connection together with the bytes already read', async () => {
     const options = { host: '127.0.0.1', port: link.port, rejectUnauthorized: false };
     const socket = connectTls({ ...options, ALPNProtocols: [raftProtocol] });
     socket.on('error', () => undefined);
@@ -107,7 +107,7 @@ describe('consensus/link', function () {
     assert.equal(remotes.length - known, sockets.length);
   });
 
-  it('says which port is taken', async () => {
+  it('reports which port is taken', async () => {
     const second = startLink({ host: '127.0.0.1', port: link.port }, routes, systemClock);
     await assert.rejects(second, new RegExp(`listening on 127.0.0.1:${link.port}`));
   });

@@ -28,7 +28,7 @@ describe('consensus/space: a disk that an instance fills', function () {
     rmSync(place, { recursive: true });
   });
 
-  it('has room for the database all the same', async () => {
+  it('reports enough space for the database', async () => {
     const volume = path.join(disk, 'volume');
     mkdirSync(volume);
     chownSync(volume, rootInContainer, rootInContainer);

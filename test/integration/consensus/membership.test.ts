@@ -31,7 +31,7 @@ describe('consensus/membership', function () {
     assert.deepEqual(await listRoles(), { n1: 'voter', n2: 'spare', n3: 'stand-by' });
   });
 
-  it('adds many at once, each in its turn', async () => {
+  it('serializes many concurrent additions', async () => {
     const { membership } = (await cluster.leader()).consensus;
     const names = ['n4', 'n5', 'n6', 'n7', 'n8'];
     const joining = names.map((name, index) => ({
@@ -107,7 +107,7 @@ describe('consensus/membership', function () {
     await assert.rejects(membership.add(impostor, deadline()), (error) => isConsensusError(error, 'Fenced'));
   });
 
-  it('hears every member, and notices the silence of one that stopped', async () => {
+  it("receives every member's heartbeats, and detects one that has stopped", async () => {
     const { membership } = (await cluster.leader()).consensus;
     const silent = await cluster.follower();
     await waitUntil(() => {
@@ -122,7 +122,7 @@ describe('consensus/membership', function () {
     });
   });
 
-  it('lets a member that stops wait until its vote is seen to, and knows when it is back', async () => {
+  it('lets a stopping member wait until its vote is handed over, and detects its return', async () => {
     await cluster.promoteAll();
     const { membership } = (await cluster.leader()).consensus;
     const stopping = await cluster.follower();
@@ -144,7 +144,7 @@ describe('consensus/membership', function () {
     await waitUntil(() => assert.equal(membership.departures.names.size, 0));
   });
 
-  it('stops nobody from stopping when nobody leads, or nobody assigns roles', async () => {
+  it('does not delay a stop if there is no leader or no role controller', async () => {
     await cluster.promoteAll();
     const leader = await cluster.leader();
     const others = cluster.members.filter((one) => one !== leader);
@@ -155,7 +155,7 @@ describe('consensus/membership', function () {
     await others[1]?.consensus.leave();
   });
 
-  it('leaves the second of two the vote and the leadership of the first', async () => {
+  it('hands the vote and the leadership to the second of two members', async () => {
     await member('n3').stop();
     const first = await cluster.leader();
     await first.consensus.membership.remove('n3', deadline());

@@ -18,7 +18,7 @@ describe('consensus/recovery/offline-store', function () {
   const base = { helperPath, clock: systemClock, logger: silentLogger };
   const put = (key: string, text: string) => ({ kind: 'put' as const, key, value: Buffer.from(text) });
 
-  it('takes over the log of a member under another id, and begins anew above all revisions', async () => {
+  it("takes over a member's log under another ID, and continues above all its revisions", async () => {
     const cluster = await ConsensusCluster.start(1);
     try {
       const member = await cluster.leader();
@@ -58,7 +58,7 @@ describe('consensus/recovery/offline-store', function () {
     }
   });
 
-  it('begins anew with more than one transaction takes, as fifty members do', async () => {
+  it('starts a new history with more writes than fit one transaction', async () => {
     const root = await mkdtemp(path.join(tmpdir(), 'muster-offline-test-'));
     try {
       const offline = { ...base, directory: path.join(root, 'dqlite'), id: '1' };

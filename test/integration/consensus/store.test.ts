@@ -97,7 +97,7 @@ describe('consensus/store, three members', function () {
     for (const other of seen) assert.deepEqual(other, first);
   });
 
-  it('decides a race between members once', async () => {
+  it('lets exactly one of several racing members win', async () => {
     const key = '/race/key';
     const results = await Promise.all(
       cluster.members.map(({ consensus, self }) =>
@@ -117,7 +117,7 @@ describe('consensus/store, three members', function () {
     }
   });
 
-  it('goes on when the helper of the leader is killed, and loses nothing that was answered', async () => {
+  it('continues when the helper of the leader is killed, and loses nothing that was answered', async () => {
     const writer = await cluster.follower();
     const { store } = writer.consensus;
     await mustCommit(store, [put('/kill/before', '1')]);
@@ -144,7 +144,7 @@ describe('consensus/store, three members', function () {
     }
   });
 
-  it('goes on when the leader is closed, and brings it up to date when it is back', async () => {
+  it('continues when the leader is closed, and brings it up to date when it is back', async () => {
     const leader = await cluster.leader();
     const { store } = (await cluster.follower()).consensus;
     await mustCommit(store, [put('/close/a', '1')]);
@@ -170,7 +170,7 @@ describe('consensus/store, three members', function () {
     assert.ok(((await cluster.leader()).consensus.store.leadership.leadingTerm ?? 0) > leadingTerm);
   });
 
-  it('answers without a quorum: writes fail soon with the reason, cached reads go on', async () => {
+  it('answers without a quorum: writes fail soon with the reason, cached reads continue', async () => {
     const leader = await cluster.leader();
     await mustCommit(leader.consensus.store, [put('/quorum', '1')]);
     const others = cluster.members.filter((member) => member !== leader);

@@ -149,7 +149,7 @@ describe('controllers: a BackupRestore', function () {
     await untilNoUploads();
   });
 
-  it('skips an object that was recreated after the backup, and says so', async () => {
+  it('skips an object that was recreated after the backup, and reports it', async () => {
     assert.match((await getRestore('lost')).status?.items?.[2]?.message ?? '', /recreated after the backup/);
   });
 

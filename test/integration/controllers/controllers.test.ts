@@ -106,7 +106,7 @@ describe('controllers', function () {
     });
   });
 
-  it('leaves it to its member to say whether a volume that is deleted while in use is ready', async () => {
+  it('leaves the Ready condition of a deleted volume in use to its member', async () => {
     const metadata = { name: 'data', namespace: 'default' };
     const { apiVersion, kind } = storageVolumes;
     await cluster.create(storageVolumes, { apiVersion, kind, metadata, spec: { pool: 'default' } });
@@ -124,7 +124,7 @@ describe('controllers', function () {
     assert.equal(await read('Ready'), before);
   });
 
-  it('ties a snapshot to its instance, puts it beside the disk, and deletes it in time', async () => {
+  it('gives a snapshot its instance as owner and its member, and deletes it when it expires', async () => {
     await createInstances(cluster, ['web']);
     const build = (name: string, expiresAt?: string) => ({
       apiVersion: snapshots.apiVersion,
@@ -166,7 +166,7 @@ describe('controllers', function () {
     });
   });
 
-  it('says that nobody knows how the instances of an offline member are, until their host says it', async () => {
+  it('reports the instances of an offline member as Unknown, until their host reports again', async () => {
     for (const member of ['b', 'c']) {
       const instance = buildInstance(`on-${member}`, { spec: { placement: { member } } });
       await cluster.create(instances, instance);
@@ -200,7 +200,7 @@ describe('controllers', function () {
     await isSeen(['Running, Unknown MemberOffline', 'Unknown, Unknown MemberOffline']);
   });
 
-  it('says in Ready why an instance is not placed, and places it when that is mended', async () => {
+  it('says in Ready why an instance is not placed, and places it when that is fixed', async () => {
     await cluster.create(instances, buildInstance('web', { spec: { image: 'nope' } }));
     await waitUntil(async () => {
       const web = await cluster.get(instances, 'web');
@@ -252,7 +252,7 @@ describe('controllers', function () {
     });
   });
 
-  it('wants as many copies of an image as the cluster says', async () => {
+  it('requests as many image replicas as the Cluster specifies', async () => {
     await waitUntil(async () => {
       const { status } = (await cluster.get(images, 'busybox')) ?? {};
       assert.deepEqual([status?.wantedMembers, status?.type], [[...memberNames], 'container']);
@@ -271,7 +271,7 @@ describe('controllers', function () {
     });
   });
 
-  it('keeps an instance until its member has let go of it', async () => {
+  it('keeps a deleted instance until its member has cleaned up', async () => {
     const { resourceVersion: before } = await cluster.clusterApi.list(instances, {}, neverAborted);
     await createInstances(cluster, ['web']);
     // A watch sees every version, so the first with a member must have the finalizer.
@@ -404,7 +404,7 @@ describe('controllers', function () {
     });
   });
 
-  it('lets an instance go at once that was never placed', async () => {
+  it('deletes an unplaced instance at once', async () => {
     await cluster.create(instances, buildInstance('web', { spec: { image: 'nope' } }));
     await waitUntil(async () => {
       assert.match(told(await cluster.get(instances, 'web'), 'Ready'), /^False ImageNotFound/);

@@ -41,7 +41,7 @@ describe('controllers: what is deleted and still needed', function () {
     [profiles, 'default', 'Deleting: used by instance default/web'],
   ];
   for (const [resource, name, message] of cases) {
-    it(`says in its row and an Event what keeps a ${resource.kind}`, async () => {
+    it(`reports in its table row and an Event what blocks the deletion of a ${resource.kind}`, async () => {
       await cluster.delete(resource, name);
       await waitUntil(async () => {
         const row = await cluster.getRow(resource, name);
@@ -58,7 +58,7 @@ describe('controllers: what is deleted and still needed', function () {
     });
   }
 
-  it('lets the member go with its last instance', async () => {
+  it("completes a member's removal when its last instance is gone", async () => {
     await cluster.delete(instances, 'web');
     await cluster.patch(instances, 'web', { metadata: { finalizers: [] } });
     await waitUntil(async () => {
@@ -83,7 +83,7 @@ describe('controllers: the last member', () => {
 
   after(() => cluster.close());
 
-  it('keeps its instances when it is removed by force, whoever is still to join', async () => {
+  it('keeps the instances of a member that is removed by force while others have yet to join', async () => {
     await cluster.patch(members, 'a', { metadata: { annotations: { [forceRemovalAnnotation]: 'true' } } });
     await cluster.delete(members, 'a');
     await waitUntil(async () => {
@@ -116,7 +116,7 @@ describe('controllers: the only voter', function () {
 
   after(() => cluster.close());
 
-  it('keeps its instances when it is removed by force and nobody is there to take its vote', async () => {
+  it('keeps the instances of a member that is removed by force if no member can take its vote', async () => {
     await cluster.patch(members, 'a', { metadata: { annotations: { [forceRemovalAnnotation]: 'true' } } });
     await cluster.delete(members, 'a');
     await waitUntil(async () => {

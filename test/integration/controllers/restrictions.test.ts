@@ -46,7 +46,7 @@ describe('controllers: a Restriction', function () {
       assert.equal(findCondition(status, 'Compliant')?.status, want.length === 0 ? 'True' : 'False');
     });
 
-  it('lists what violates it already, until that is mended', async () => {
+  it('lists existing violations until they are fixed', async () => {
     const metadata = { name: 'default', namespace: 'default' };
     await cluster.create(restrictions, {
       apiVersion,
@@ -67,7 +67,7 @@ describe('controllers: a Restriction', function () {
     await untilListed([]);
   });
 
-  it('has an instance wait for a member of its groups, and go on when it is loosened', async () => {
+  it('has an instance wait for a member of its groups, and continue when it is loosened', async () => {
     await cluster.patch(restrictions, 'default', { spec: { clusterGroups: [] } });
     await untilListed(['Instance old clusterGroups']);
     await cluster.create(instances, buildInstance('new'));

@@ -17,7 +17,7 @@ const withWeb = [{ labelSelector: { matchLabels: { app: 'web' } }, topologyKey: 
 describe('controllers, with simulated members', function () {
   this.timeout(180_000);
 
-  it('work in proportion to what changes among 1,000 members, and write nothing at rest', async () => {
+  it('work in proportion to the changes among 1,000 members, and write nothing when idle', async () => {
     await using simulator = await startSimulator(buildHosts(1_000));
     const { api } = simulator;
     const before = simulator.countPasses();
@@ -48,7 +48,7 @@ describe('controllers, with simulated members', function () {
     assert.deepEqual([chosen.length, new Set(chosen).size], [40, 40]);
   });
 
-  it('give room that becomes free to the highest priority', async () => {
+  it('give freed capacity to the highest priority', async () => {
     await using simulator = await startSimulator(buildHosts(1));
     await simulator.create(
       [0, 1, 3, 2].map((priority) =>
@@ -66,7 +66,7 @@ describe('controllers, with simulated members', function () {
     assert.deepEqual(namePlaced(simulator), ['p0', 'p3']);
   });
 
-  it('place what waits when a member gets its label, or its companion arrives', async () => {
+  it('place a pending instance when a member gets its label, or its affinity target appears', async () => {
     await using simulator = await startSimulator(buildHosts(3));
     const labels = { disk: 'ssd' };
     await simulator.create([

@@ -111,7 +111,7 @@ describe('daemon: a member that carries out a step of an exchange', () => {
     ['Signing', 'Canceled'],
   ];
   for (const way of ways) {
-    it(`${way.join(', ')}: in one go`, async () => {
+    it(`${way.join(', ')}: completes without interruption`, async () => {
       for (const step of way) {
         await carry(step);
         await check(step);
@@ -120,7 +120,7 @@ describe('daemon: a member that carries out a step of an exchange', () => {
       }
     });
 
-    it(`${way.join(', ')}: cut short everywhere, and started again`, async () => {
+    it(`${way.join(', ')}: completes after an interruption at each step`, async () => {
       for (const step of way) {
         for (const failsAt of [1, 2, 3, 4]) await carry(step, failsAt).catch(() => undefined);
         await carry(step);

@@ -105,7 +105,7 @@ describe('daemon: the data of a former release', function () {
     assert.equal(await api().get(widgets, web('gear'), limit()), undefined);
   });
 
-  it('is there after another start', async () => {
+  it('keeps its data after another restart', async () => {
     await cluster.stop('n1');
     await cluster.start('n1', [], 'sim');
     const small = await waitUntilFound('the profile', () => api().get(profiles, web('small'), limit()));

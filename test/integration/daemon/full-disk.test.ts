@@ -64,7 +64,7 @@ describe('daemon: a disk that runs full', function () {
     }
   }
 
-  it('refuses what grows, says why everywhere, still deletes, and recovers by itself', async () => {
+  it('refuses growing writes with the reason, still deletes, and recovers by itself', async () => {
     for (let number = 1; number <= 5; number += 1) {
       await waitUntilFound('a create that is taken', async () => {
         const { code, stderr } = await create(`old-${number}`);

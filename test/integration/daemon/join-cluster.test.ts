@@ -53,13 +53,13 @@ describe('daemon: asking to join', () => {
     }
   }
 
-  it('comes back to a member that names a leader who is gone', async () => {
+  it('retries a member that has named a leader that is gone', async () => {
     const elsewhere = { code: 307, body: { leaderAddress: `127.0.0.1:${await findFreePort()}` } };
     const joined = { code: 200, body: { id: '7' } };
     assert.equal(await join([elsewhere, elsewhere, elsewhere, joined], Date.now() + 60_000), '7');
   });
 
-  it('says why it is refused, also where the clock of the host calls its token expired', async () => {
+  it('reports why it is refused, also where the clock of the host calls its token expired', async () => {
     const refused = { code: 409, body: { message: 'the cluster already has a member named b' } };
     await assert.rejects(join([refused], 0), /refused: the cluster already has a member named b/);
     const forgotten = { code: 403, body: { message: 'the join token for b is not valid: it was used' } };

@@ -140,7 +140,7 @@ describe('daemon: Notifiers', function () {
     assert.deepEqual(requestsOf('elsewhere'), []);
   });
 
-  it('says what is wrong with its Secret, and keeps a URL from there out of its status', async () => {
+  it('reports what is wrong with its Secret, and keeps a URL from there out of its status', async () => {
     await add('hidden', { url: undefined, secretName: 'later' });
     assert.match(await until('hidden', 'Misconfigured'), /Secret "later" does not exist in muster-system/);
     const closed = await WebhookServer.start();

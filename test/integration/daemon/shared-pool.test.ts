@@ -95,7 +95,7 @@ describe('daemon: a pool that all members share', function () {
     assert.deepEqual(readPool(), ['data n1']);
   });
 
-  it('moves it into the pool only when the target of an earlier try has deleted its half', async () => {
+  it('moves an instance into the pool only after an earlier target has deleted its partial copy', async () => {
     writeFileSync(inPool('.stalled'), '');
     await send('n2', 'common');
     await sim.until(instances, 'web', ({ status }) => status?.spareDisk?.member === 'n2');
@@ -117,7 +117,7 @@ describe('daemon: a pool that all members share', function () {
     );
   });
 
-  it('attaches the disk again when a move is called off after the source has let go', async () => {
+  it('reattaches the disk if a move is cancelled after the source has detached it', async () => {
     await sim.crash('n2');
     const move = { from: 'n3', to: 'n2', reason: 'Rebalance', phase: 'Stopping', sharedVolumes: ['data'] };
     await sim.patch(instances, 'web', { status: { move } });
@@ -144,7 +144,7 @@ describe('daemon: a pool that all members share', function () {
     assert.equal(readPool()[0], 'twin n1');
   });
 
-  it('breaks it after one, and the member that returns deletes nothing', async () => {
+  it('breaks the lock after a healing, and the returning member deletes nothing', async () => {
     await sim.patch(instances, 'twin', { spec: { placement: { member: 'n2' } } });
     await untilOn('twin', 'n2');
     const { status: { epoch = 0 } = {} } = await sim.patch(instances, 'twin', { spec: { placement: null } });
@@ -181,7 +181,7 @@ describe('daemon: a pool that all members share', function () {
     });
   }
 
-  it('has its keeper alone report a disk that nobody accounts for, and delete it when told to', async () => {
+  it("lets only the pool's keeper report an orphaned disk, and delete it on request", async () => {
     const id = 'default_lost_0123456789ab';
     // All that is left of it, as after a deletion that was cut off.
     mkdirSync(inPool(`instances/${id}@early`));

@@ -49,7 +49,7 @@ describe('daemon: starts that meet trouble', function () {
     assert.equal(stored?.spec?.maxStandby, 1);
   });
 
-  it('makes the pool where init was told, once, and refuses a place that is none', async () => {
+  it('creates the pool from the flags of init once, and refuses an invalid source', async () => {
     await chmod(cluster.root, 0o711); // containers have to pass
     assert.equal((await cluster.init('n2', ['--pool-source', 'here'])).code, 2);
     const source = path.join(cluster.root, 'wanted');
@@ -65,7 +65,7 @@ describe('daemon: starts that meet trouble', function () {
     assert.equal((await cluster.config('n2')).poolSource, undefined);
   });
 
-  it('starts although the pool that init was told is refused', async () => {
+  it('starts although the pool from the flags of init is refused', async () => {
     assert.equal((await cluster.init('n3', ['--pool-spec', '{"driver": "btrfs", "size": "big"}'])).code, 0);
     await cluster.start('n3');
     const clusterApi = cluster.api('n3');
@@ -99,7 +99,7 @@ describe('daemon: starts that meet trouble', function () {
     assert.match(stderr, /config\.json is invalid/);
   });
 
-  it('answers everybody whether it is ready', async () => {
+  it('serves its readiness to any client', async () => {
     await cluster.start('n1');
     await waitUntilOnline();
     const { address } = await cluster.config('n1');
@@ -109,7 +109,7 @@ describe('daemon: starts that meet trouble', function () {
     await dispatcher.destroy();
   });
 
-  it('says by its status that it does not run', async () => {
+  it('reports in "musterd status" that it is not running', async () => {
     const { code, stdout } = await runMusterd(['status', '--data-dir', cluster.dataDir('n1'), '-o', 'json']);
     assert.equal(code, 1);
     assert.deepEqual((JSON.parse(stdout) as { isRunning: boolean }).isRunning, false);

@@ -71,7 +71,7 @@ describe('daemon: pools and volumes in the words of lxc', function () {
     assert.match((await muster('storage volume attach local data web /other'))[2], /it is in pool fast/);
   });
 
-  it('resizes it', async () => {
+  it('resizes a volume', async () => {
     await succeed('volume set fast data size=2GiB');
     assert.match(await succeed('volume list fast'), /data +2GiB/);
   });
@@ -99,7 +99,7 @@ describe('daemon: pools and volumes in the words of lxc', function () {
     assert.match(await succeed('list -l tier=none'), /no such instance/);
   });
 
-  it('stops, restarts and starts all that it concerns', async () => {
+  it('stops, restarts and starts all selected instances', async () => {
     assert.match((await muster('stop'))[2], /either name instances or pass --all/);
     await succeed('stop --all');
     await succeed('start web');
@@ -109,7 +109,7 @@ describe('daemon: pools and volumes in the words of lxc', function () {
     assert.equal(await succeed('list -cn -ocsv status=running'), 'db\nweb\n');
   });
 
-  it('does not wait on for an instance that no member can take', async () => {
+  it('stops waiting for an instance that no member can take', async () => {
     const [, , complaint] = await muster('launch busybox huge -c limits.memory=900TiB');
     assert.match(
       complaint,
@@ -118,7 +118,7 @@ describe('daemon: pools and volumes in the words of lxc', function () {
     await succeed('delete -f huge db');
   });
 
-  it('keeps it in snapshots, goes back to one, and copies one into another pool', async () => {
+  it('snapshots a volume, restores it, and copies a snapshot into another pool', async () => {
     assert.match(await succeed('storage volume snapshot fast data'), /Snapshot data\/snap0 created/);
     await succeed('storage volume snapshot fast data before');
     assert.match((await muster('volume restore fast data before'))[2], /is in use.*"muster stop web"/);
@@ -159,7 +159,7 @@ describe('daemon: pools and volumes in the words of lxc', function () {
     assert.doesNotMatch(await succeed('list'), /rootless/);
   });
 
-  it('says that a root disk stays in its pool when another one is named', async () => {
+  it('reports that a root disk stays in its pool when another one is named', async () => {
     await succeed('storage create second btrfs');
     assert.match(await succeed('launch busybox stay --no-start'), /stay is created on n1/);
     await succeed('device override stay root pool=second');

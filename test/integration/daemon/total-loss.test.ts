@@ -31,7 +31,7 @@ describe('daemon: the only member without its database', function () {
     return await prepareStart({ dataDir, config, identity, clock: systemClock, logger: silentLogger });
   }
 
-  it('says what is lost and what to do when the directory is gone', async () => {
+  it('reports what is lost and what to do when the directory is gone', async () => {
     await assert.rejects(
       start(),
       /the only member .* cannot start: its database is gone .* are lost unless you have a backup.*cluster restore FILE --data-dir \S+ --name n1/,

@@ -58,7 +58,7 @@ describe('daemon: backups, upgrades and support bundles', function () {
   });
   after(() => cluster[Symbol.asyncDispose]());
 
-  it('lets nobody schedule a backup who may not take one, and nobody write a time that is none', async () => {
+  it('refuses a backup schedule from a user who may not take backups, and an invalid cron expression', async () => {
     const rules = [{ apiGroups: ['muster.dev'], resources: ['*'], verbs: ['*'] }];
     const apiGroup = 'rbac.authorization.k8s.io';
     await create(clusterRoles, 'all-kinds', { rules });
@@ -86,7 +86,7 @@ describe('daemon: backups, upgrades and support bundles', function () {
     );
   });
 
-  it('lets nobody create a BackupRestore who may not write the status of instances', async () => {
+  it('lets no user create a BackupRestore who may not write the status of instances', async () => {
     const apiGroup = 'rbac.authorization.k8s.io';
     const rules = [{ apiGroups: ['muster.dev'], resources: ['backuprestores', 'instances'], verbs: ['*'] }];
     await create(clusterRoles, 'restoring', { rules });
@@ -105,7 +105,7 @@ describe('daemon: backups, upgrades and support bundles', function () {
       .finally(() => bob.close());
   });
 
-  it('makes a backup whose time has come', async () => {
+  it('runs a backup when it is due', async () => {
     const to = path.join(cluster.root, 'backups');
     await mkdir(to);
     await create(backupSchedules, 'yearly', { spec: { to, member: 'a', schedule: '0 0 1 1 *' } });
@@ -134,7 +134,7 @@ describe('daemon: backups, upgrades and support bundles', function () {
     assert.equal(told.state, 'Failed');
   });
 
-  it('writes a support bundle in which no planted secret is', async () => {
+  it('writes a support bundle that contains none of the planted secrets', async () => {
     await create(secrets, 'login', { stringData: { password: 'canarySecret' } });
     const spec = {
       image: 'busybox',
@@ -198,7 +198,7 @@ describe('daemon: backups, upgrades and support bundles', function () {
       assert.match(files.get(file) ?? '', want);
   });
 
-  it('writes one also when the cluster does not answer', async () => {
+  it('writes a support bundle also when the cluster does not respond', async () => {
     await cluster.stop('a');
     const files = await readBundle();
     assert.match(files.get('doctor.txt') ?? '', /FAIL +cluster +does not answer/);

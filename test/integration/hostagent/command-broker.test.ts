@@ -44,7 +44,7 @@ describe('hostagent/exec/command-broker', () => {
     assert.equal(await busy, 'done\n');
   });
 
-  it('answers the output, and feeds text and files to the command', async () => {
+  it('returns the output, and feeds text and files to the command', async () => {
     const text = { kind: 'text', text: 'zwölf\n' } as const;
     assert.equal(await broker.run({ program: 'cat', args: [], input: text }, signal), 'zwölf\n');
     const file = { kind: 'file', path: '/etc/hostname' } as const;
@@ -60,7 +60,7 @@ describe('hostagent/exec/command-broker', () => {
     assert.deepEqual(names.filter((name) => name !== '').toSorted(), ['HOME', 'LC_ALL', 'PATH']);
   });
 
-  it('tells what a command that failed said', async () => {
+  it('reports the error output of a failed command', async () => {
     await assert.rejects(broker.run(sh('echo no such thing >&2; exit 3'), signal), (error) => {
       assert(isHostError(error, 'CommandFailed'));
       assert.deepEqual([error.failed?.exitCode, error.failed?.stderrTail], [3, 'no such thing\n']);
@@ -68,7 +68,7 @@ describe('hostagent/exec/command-broker', () => {
     });
   });
 
-  it('tells a missing program from a missing input', async () => {
+  it('distinguishes a missing program from a missing input', async () => {
     const missing = broker.run({ program: 'no-such-program', args: [] }, signal);
     await assert.rejects(missing, (error) => isHostError(error, 'NotFound'));
     const input = { kind: 'file', path: '/no/such/file' } as const;
@@ -100,7 +100,7 @@ describe('hostagent/exec/command-broker', () => {
     await untilDead(readPid());
   });
 
-  it('kills a command that is not wanted any more', async () => {
+  it('kills a command when its call is aborted', async () => {
     const aborter = new AbortController();
     rmSync(pidFile, { force: true });
     const running = broker.run(sh(`echo $$ >${pidFile}; exec sleep 60`), aborter.signal);
@@ -164,7 +164,7 @@ describe('hostagent/exec/command-broker', () => {
       });
     });
 
-    it('gives up a command that is not wanted any more, though it cannot be killed', async () => {
+    it('abandons an aborted command that cannot be killed', async () => {
       disk.hang();
       const aborter = new AbortController();
       const running = broker.run(
@@ -202,7 +202,7 @@ describe('hostagent/exec/command-broker', () => {
     assert((lines[1]?.ms ?? 0) >= 50);
   });
 
-  it('ends with its owner, and so does what it runs', async () => {
+  it('exits with its parent, and kills its commands', async () => {
     const base = new URL('../../../src/', import.meta.url).href;
     const script = `
       const { createCommandBroker } = await import('${base}hostagent/exec/command-broker.ts');

@@ -35,7 +35,7 @@ describe('looks at a container that others work on', () => {
     return new ContainerObserver({ directory, states, tools } as unknown as ContainerObserverDeps); // the rest is for what runs
   }
 
-  it('lets several see its end at once', async () => {
+  it("reports a container's exit to several concurrent observers", async () => {
     const observer = createObserver();
     await Promise.all(Array.from({ length: 8 }, () => observer.observe(name, signal)));
     assert.equal((await states.load(name))?.start?.isOpen, false);
@@ -43,7 +43,7 @@ describe('looks at a container that others work on', () => {
 
   for (const isOpen of [true, false]) {
     // Such a one is started again without asking the heir of its namespace.
-    it(`tells of a crash only in this boot of the host, if its end was ${isOpen ? 'not ' : ''}seen`, async () => {
+    it(`reports a crash only in this boot of the host, if its end was ${isOpen ? 'not ' : ''}seen`, async () => {
       const hasCrashed = async (bootId: string): Promise<boolean> => {
         await states.save(name, { spec, start: { atMs: 1, bootId, spec, attachments: {}, isOpen } });
         return hasEndedByItself(await createObserver().observe(name, signal));
@@ -61,13 +61,13 @@ describe('looks at a container that others work on', () => {
     });
   }
 
-  it('does not overwrite what was written during the look', async () => {
+  it('does not overwrite state that was written during the observation', async () => {
     const newer = { ...begun, spec: { ...spec, epoch: 2 } };
     await createObserver(() => states.save(name, newer)).observe(name, signal);
     assert.deepEqual(await states.load(name), newer);
   });
 
-  it('does not take a start that liblxc has not begun for one that has ended', async () => {
+  it('does not mistake a start that liblxc has not begun for an exit', async () => {
     const observer = createObserver();
     using _ = observer.expectStart(name);
     assert.equal((await observer.observe(name, signal))?.state, 'Changing');

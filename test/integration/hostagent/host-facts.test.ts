@@ -8,7 +8,7 @@ import { linkAlias } from '../../../src/hostagent/network/bridge/bridge-output.t
 const run = promisify(execFile);
 
 describe('hostagent/member/host-facts, on real interfaces', () => {
-  it('tells the addresses of the host, and not those of the bridges that we made', async () => {
+  it("reports the host's addresses, without those of managed bridges", async () => {
     const setUp = [
       'ip link add eth0 up type bridge && ip addr add 192.0.2.7/24 dev eth0',
       'ip link add idle type bridge && ip addr add 192.0.2.8/24 dev idle',

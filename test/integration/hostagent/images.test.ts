@@ -91,13 +91,13 @@ describe('hostagent/image', () => {
     assert.deepEqual(await buffer(content.stream), readFileSync(tarball));
   });
 
-  it('refuses another file than was asked for, and keeps nothing of it', async () => {
+  it('refuses a file with another digest, and stores none of it', async () => {
     const store = openStore('b');
     await assert.rejects(store.add(fromFile(), `sha256:${'0'.repeat(64)}`, signal), /its digest is/);
     assert.deepEqual(entriesOf('b'), []);
   });
 
-  it('refuses what is no image, and keeps nothing of it', async () => {
+  it('refuses a file that is not an image, and stores none of it', async () => {
     const noImage = join(directory, 'letter.txt');
     writeFileSync(noImage, 'not a tarball');
     await assert.rejects(openStore('b').add(fromFile(noImage), undefined, signal));
@@ -141,7 +141,7 @@ describe('hostagent/image', () => {
   });
 
   for (const packing of ['--xz', '--gzip']) {
-    it(`lets nobody spoil an image for others by saying that its files end elsewhere, ${packing}`, async () => {
+    it(`lets no user corrupt a shared image by declaring another split point, ${packing}`, async () => {
       const pack = (dir: string, entry: string) =>
         execFileSync('tar', ['-C', join(directory, dir), packing, '-cf', '-', entry]);
       const metadata = pack('content', 'metadata.yaml');
@@ -189,7 +189,7 @@ describe('hostagent/image', () => {
     assert.deepEqual([opened, both.map((image) => image.digest)], [1, [digest, digest]]);
   });
 
-  it('gives an image to nobody who brings no more than its digest', async () => {
+  it('gives no image to a caller who has only its digest', async () => {
     const store = openStore('stranger');
     await store.add(fromFile(), digest, signal);
     const other = join(directory, 'other.txt');
@@ -204,7 +204,7 @@ describe('hostagent/image', () => {
     assert.deepEqual(await store.list(), [digest]);
   });
 
-  it('removes an image, what was cut off, and never another path', async () => {
+  it('removes an image and partial files, and never another path', async () => {
     const store = openStore('c');
     mkdirSync(join(directory, 'c', 'images', '.new-1'));
     await store.removeLeftovers();
@@ -344,7 +344,7 @@ describe('hostagent/image', () => {
       assert.deepEqual([(await agent.run())?.conditions, agent.told], [undefined, []]);
     });
 
-    it('says that the file is missing, and imports it when it is there', async () => {
+    it('reports that the file is missing, and imports it when it is there', async () => {
       const agent = build('m1', noPeer);
       const missing = await agent.run();
       assert.deepEqual(
@@ -402,7 +402,7 @@ describe('hostagent/image', () => {
       },
     ] as const;
     for (const [index, { make, right, wrong }] of contents.entries()) {
-      it(`takes only for a ${right} what comes of: ${make}`, async () => {
+      it(`accepts only as a ${right} the result of: ${make}`, async () => {
         const member = `typed${index}`;
         const buildFor = (type: typeof right) =>
           build(member, noPeer, {}, { type, source: { file: 'it', member } });
@@ -437,7 +437,7 @@ describe('hostagent/image', () => {
       assert.deepEqual(agent.told, ['Normal Imported']);
     });
 
-    it('lets an import that is here already tell its end', async () => {
+    it('reports the end of an import whose file is already present', async () => {
       const agent = build('m1', noPeer, { digest, members: [{ name: 'm1', state: 'Ready' }] });
       await agent.store.add(fromFile(), digest, signal);
       const ended = Promise.withResolvers<boolean>();
@@ -450,7 +450,7 @@ describe('hostagent/image', () => {
       assert.equal(await ended.promise, false);
     });
 
-    it('calls no import failed whose report came too late', async () => {
+    it('does not mark an import as failed because its status write was late', async () => {
       const agent = build('m1', noPeer);
       agent.clusterApi.mergePatch = () =>
         Promise.reject(apiError('Conflict', 'the object has been modified'));
@@ -492,7 +492,7 @@ describe('hostagent/image', () => {
       ['goes on from there', true],
       ['begins anew, as an earlier release does', false],
     ] as const) {
-      it(`keeps what came before a cut, from a member that ${peer}`, async () => {
+      it(`keeps the part received before an interruption, from a member that ${peer}`, async () => {
         const bytes = readFileSync(tarball);
         const asked: number[] = [];
         async function* breakOff(): AsyncGenerator<Buffer> {

@@ -12,7 +12,7 @@ import { createSimStorageDriver } from '../../../src/hostagent/storage/sim/sim-s
 import { neverAborted as signal } from '../../support/build-objects.ts';
 
 describe('hostagent/instance/instance-disks', () => {
-  it('takes no volume of a tenant for a disk of an instance in the namespace "volume"', async () => {
+  it('does not mistake a custom volume for the disk of an instance in the namespace "volume"', async () => {
     await using directory = await mkdtempDisposable(join(tmpdir(), 'muster-disks-'));
     const driver = createSimStorageDriver('dir', systemClock);
     const pool = { name: 'local', uid: 'p1', source: join(directory.path, 'local') };

@@ -17,7 +17,7 @@ describe('hostagent/cgroup/member-cgroup', () => {
     readdirSync(hierarchy, { recursive: true, encoding: 'utf8' }).toSorted();
   const open = () => new MemberCgroup('muster/m1', () => Promise.resolve([hierarchy]));
 
-  it('stays while a container starts, whichever others go', async () => {
+  it("keeps the member's cgroup while a container starts, even if all others stop", async () => {
     const cgroup = open();
     mkdirSync(join(hierarchy, cgroup.of('one')), { recursive: true });
     const gate = Promise.withResolvers<undefined>();
@@ -32,7 +32,7 @@ describe('hostagent/cgroup/member-cgroup', () => {
     assert.deepEqual(list(), ['muster', 'muster/m1', 'muster/m1/two']);
   });
 
-  it('goes with the last one, and leaves what others share', async () => {
+  it("removes the member's cgroup with the last container, and keeps shared parents", async () => {
     const cgroup = open();
     mkdirSync(join(hierarchy, cgroup.of('one'), 'payload'), { recursive: true });
     mkdirSync(join(hierarchy, cgroup.of('two')));
@@ -42,7 +42,7 @@ describe('hostagent/cgroup/member-cgroup', () => {
     assert.deepEqual(list(), ['muster']);
   });
 
-  it('is found where a container was, too', async () => {
+  it("finds the member's cgroup at a former container's location too", async () => {
     const cgroup = open();
     const known = join(hierarchy, 'elsewhere', cgroup.of('one'));
     mkdirSync(join(known, 'monitor'), { recursive: true });

@@ -15,7 +15,7 @@ describe('hostagent/network/bridge/link: neighbor table', () => {
     rmSync(directory, { recursive: true });
   });
 
-  it('raises a limit that is low, leaves one that is high, and misses none', async () => {
+  it('raises a low limit, keeps a high one, and tolerates a missing one', async () => {
     const [low, high, none] = ['low', 'high', 'none'].map((name) => join(directory, name)) as [
       string,
       string,

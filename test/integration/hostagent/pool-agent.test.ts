@@ -130,7 +130,7 @@ describe('hostagent/storage/pool-agent, on real directories', () => {
     };
   };
 
-  it('remembers a pool that is half made, and takes it away with its object', async () => {
+  it('records a partly created pool, and removes it with its object', async () => {
     mkdirSync(at('closed'), { mode: 0o700 });
     const world = await open(at('closed', 'pool'));
     const part = await world.run();
@@ -161,7 +161,7 @@ describe('hostagent/storage/pool-agent, on real directories', () => {
     assert.deepEqual(readdirSync(at('disk')), []);
   });
 
-  it('gives up a shared pool that it cannot reach only if nobody has made it', async () => {
+  it('abandons an unreachable shared pool only if it was never created', async () => {
     const world = await open(name, { driver: 'cephfs', cephfs: { configFile: at('mistyped.conf') } });
     assert.deepEqual(await world.runAsKeeper(false), [name]);
     assert.deepEqual(await world.runAsKeeper(true, { deletionTimestamp: someTime }), [name]);
@@ -198,7 +198,7 @@ describe('hostagent/storage/pool-agent, on real directories', () => {
     assert.equal((await world.run())?.message, undefined);
   });
 
-  it('finishes what is half made when nothing is in the way any more', async () => {
+  it('completes a partly created pool once the obstacle is gone', async () => {
     mkdirSync(at('closed'), { mode: 0o700 });
     const world = await open(at('closed', 'pool'));
     await world.run();
@@ -206,7 +206,7 @@ describe('hostagent/storage/pool-agent, on real directories', () => {
     assert.equal((await world.run())?.state, 'Created');
   });
 
-  it('serves on and warns while a leftover cannot be removed, and removes the others', async () => {
+  it('keeps serving and warns while a leftover cannot be removed, and removes the others', async () => {
     const world = await open(at('pool'));
     await world.run();
     for (const leftover of ['.old-a', '.old-b', '.old-c']) mkdirSync(at('pool', 'instances', leftover));
@@ -218,7 +218,7 @@ describe('hostagent/storage/pool-agent, on real directories', () => {
     assert.doesNotMatch(JSON.stringify(await world.run()), /cannot be removed/);
   });
 
-  it('leaves a place where it could not be made for another one', async () => {
+  it('switches to a new source after the creation failed at the first', async () => {
     mkdirSync(at('closed'), { mode: 0o700 });
     const world = await open(at('closed', 'pool'));
     await world.run();
@@ -228,7 +228,7 @@ describe('hostagent/storage/pool-agent, on real directories', () => {
     assert.deepEqual(readdirSync(at('closed')), []);
   });
 
-  it('knows a pool of an earlier release, and does not make it anew when it is not there', async () => {
+  it('recognizes a pool of an earlier release, and does not recreate it if it is missing', async () => {
     const world = await open(at('pool'));
     assert.equal((await world.run())?.state, 'Created');
     const { uid, driver, source: place } = (await world.records.get(name)) ?? assert.fail();
@@ -258,7 +258,7 @@ describe('hostagent/storage/pool-agent, on real directories', () => {
     );
   });
 
-  it('says that its record is damaged, and finds the pool again without it', async () => {
+  it('reports that its record is damaged, and finds the pool again without it', async () => {
     const world = await open(at('pool'));
     await world.run();
     mkdirSync(at('pool', 'instances', 'default_web_1'));

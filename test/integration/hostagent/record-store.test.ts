@@ -19,7 +19,7 @@ describe('hostagent/record-store, on a real directory', () => {
     rmSync(directory, { recursive: true });
   });
 
-  it('does not take records that cannot be listed for none, and finds them when they can', async () => {
+  it('does not treat unreadable records as absent, and finds them later', async () => {
     const uid = 'u1';
     const api = { apiVersion: 'muster.dev/v1alpha1', kind: 'Instance' };
     const object = {

@@ -105,7 +105,7 @@ describe('hostagent/image: what comes over the network', () => {
     assert.deepEqual([digest, file.compression, file.isBare], [server.bareDigest, 'xz', true]);
   });
 
-  it('goes on after a cut where it was', async () => {
+  it('resumes an interrupted download', async () => {
     const ranges: (string | undefined)[] = [];
     server.intervene = ({ headers, url = '' }) => {
       if (url.endsWith('.squashfs')) ranges.push(headers.range);
@@ -116,7 +116,7 @@ describe('hostagent/image: what comes over the network', () => {
     assert.deepEqual(ranges, [undefined, 'bytes=50000-']);
   });
 
-  it('does not go on with another file than it has begun with', async () => {
+  it('does not resume a download if the file has changed', async () => {
     server.intervene = ({ headers }, response) => {
       if (headers.range === undefined) return false;
       response.writeHead(200, { etag: '"another"' }).end('another');
@@ -147,7 +147,7 @@ describe('hostagent/image: what comes over the network', () => {
     });
   }
 
-  it('refuses what lies beside a remote, also when its server sends us there', async () => {
+  it('refuses a URL outside the remote, also after a redirect', async () => {
     const { origin } = new URL(server.url);
     for (const url of [`${origin}/other/a.tar`, `${server.url}/../a.tar`, `${server.url}/..%2fa.tar`]) {
       await assert.rejects(bring({ url }), /is not on the public Internet/);
@@ -159,7 +159,7 @@ describe('hostagent/image: what comes over the network', () => {
     await assert.rejects(bring(small), /is not on the public Internet/);
   });
 
-  it('takes a file below a remote by its url, if it is what was asked for', async () => {
+  it('downloads a URL below a remote if the digest matches', async () => {
     await assert.rejects(bring({ url: `${server.url}/meta.tar.xz` }, server.digest), /its digest is/);
     await assert.rejects(bring({ url: `${server.url}/none.tar.xz` }), /answered 404/);
   });

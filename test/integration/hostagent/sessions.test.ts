@@ -63,7 +63,7 @@ describe('hostagent/exec/session-runner', () => {
     });
   });
 
-  it('lets nobody else connect', async () => {
+  it('refuses connections from any other process', async () => {
     await (
       await open('true')
     ).ended;
@@ -100,14 +100,14 @@ describe('hostagent/exec/session-runner', () => {
     await waitUntil(() => assert.match(shown.text(), /hello\r\n50 300\r\n\[hello\]\r\n$/));
   });
 
-  it('ends the input of a terminal as a person does', async () => {
+  it("ends a terminal's input with Ctrl-D", async () => {
     const session = await open('cat', { terminal: { columns: 80, rows: 24 } });
     session.stdin.end('word\n');
     const shown = await text(session.stdout);
     assert.deepEqual([shown, await session.ended], ['word\r\nword\r\n', 0]);
   });
 
-  it('answers signals as shells do, and passes them', async () => {
+  it('forwards signals, and reports them as exit codes as shells do', async () => {
     const killed = await open('kill -9 $$');
     assert.equal(await killed.ended, 137);
     const asked = await open("trap 'exit 7' TERM; echo ready; while :; do sleep 0.01; done");
@@ -116,7 +116,7 @@ describe('hostagent/exec/session-runner', () => {
     assert.equal(await asked.ended, 7);
   });
 
-  it('says which program there is not, and which directory', async () => {
+  it('names a missing program or working directory', async () => {
     const missing = await sessions.open({ words: ['no-such-program'], environment: {} }, over.signal);
     assert.deepEqual(await Promise.all([text(missing.stderr), missing.ended]), [
       'no-such-program: command not found\n',
@@ -157,7 +157,7 @@ describe('hostagent/exec/session-runner', () => {
     process.kill(pid);
   });
 
-  it('ends with whoever wanted it, and all that it started', async () => {
+  it('kills the program and its children when the caller aborts', async () => {
     const wanted = new AbortController();
     const session = await open('sleep 60 & echo $$ $!; wait', {}, wanted.signal);
     const pids = await new Promise<readonly number[]>((resolve) =>

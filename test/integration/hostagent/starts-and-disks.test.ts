@@ -182,7 +182,7 @@ describe('hostagent: a start, and work that needs a disk at rest', () => {
       assert.deepEqual(member.told, ['start', 'freeze', 'createSnapshot']);
     });
 
-    it(`lets it wait no longer than it would be frozen, and warns of the snapshot of its ${of.kind}`, async () => {
+    it(`delays a start no longer than the freeze timeout, and warns of the snapshot of its ${of.kind}`, async () => {
       const member = await openMember(buildSnapshot(of, {}));
       member.starting.end();
       await member.snapshot();
@@ -222,7 +222,7 @@ describe('hostagent: a start, and work that needs a disk at rest', () => {
     assert.deepEqual([member.told, (await member.restore()).reason], [['start'], 'InUse']);
   });
 
-  it('starts none that has seen the volume ready before its restore began', async () => {
+  it('starts no container on a stale Ready of a volume that is being restored', async () => {
     const member = await openMember(taken);
     member.starting.end();
     await member.restore();

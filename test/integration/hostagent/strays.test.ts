@@ -162,7 +162,7 @@ describe('hostagent/instance/look-after-strays, with a disk that comes and goes'
     };
   };
 
-  it('removes what somebody has discarded when its disk is back, also when the word is gone by then', async () => {
+  it('removes a discarded stray when its disk is back, also if the request is gone by then', async () => {
     const { cache, pool, records, run } = await open();
     assert.deepEqual(await run(), [id]);
     pool.isThere = false;

@@ -26,7 +26,7 @@ async function openContainer(state: string) {
 }
 
 describe('hostagent/instance/lxc/temporary-freezes', () => {
-  it('shows no look a frozen container, also while a moment begins or ends', async () => {
+  it('never reports a temporarily frozen container as frozen', async () => {
     await using container = await openContainer('THAWED');
     const looks = [container.look()];
     const kept = container.keep(() => setImmediate());
@@ -34,7 +34,7 @@ describe('hostagent/instance/lxc/temporary-freezes', () => {
     assert(!(await Promise.all(looks)).includes(true));
   });
 
-  it('does not let a copy that was too slow end the moment of the next one', async () => {
+  it('does not let a timed-out copy end the freeze of the next one', async () => {
     await using container = await openContainer('THAWED');
     const begun = Promise.withResolvers<undefined>();
     const next = Promise.withResolvers<undefined>();
@@ -51,7 +51,7 @@ describe('hostagent/instance/lxc/temporary-freezes', () => {
     assert.deepEqual([isWhole, container.read()], [true, 'THAWED']);
   });
 
-  it('leaves one frozen that is so by wish', async () => {
+  it('leaves a container frozen whose spec requests that', async () => {
     await using container = await openContainer('FROZEN');
     assert.deepEqual([await container.keep(() => setImmediate()), await container.look()], [true, true]);
   });

@@ -12,7 +12,7 @@ import type { QemuDriverDeps } from '../../../src/hostagent/instance/qemu/machin
 import { neverAborted as signal } from '../../support/build-objects.ts';
 import { FakeClock } from '../../support/fake-clock.ts';
 
-describe('hostagent: a machine that has arrived from another cluster', () => {
+describe('hostagent: a VM that has arrived from another cluster', () => {
   const name = 'default_vm';
   const spec = { name, uid: 'u', epoch: 1, devices: [] } as unknown as RuntimeSpec; // a pause reads no more of it
   let machine: Machine;
@@ -49,7 +49,7 @@ describe('hostagent: a machine that has arrived from another cluster', () => {
     await once(qemu.listen(join(machine.tools.home, 'monitor')), 'listening');
   }
 
-  it('is not let run by the end of a snapshot that began before it was there', async () => {
+  it('is not resumed by the end of a snapshot that began before it arrived', async () => {
     await machine.pauses.whileQuiesced(1_000, arrive);
     assert.equal((await machine.observe(signal)).isFrozen, true);
     await machine.apply({ action: 'thaw', name }, signal);

@@ -141,7 +141,7 @@ describe('lxd-api: names, snapshots, moves and grants with the real lxc', functi
     assert.equal((await member().api.get(clusters, { name: 'cluster' }, signal))?.spec?.lxdAPI?.https, true);
   });
 
-  it("grants what an administrator's request adds, only where the Cluster says so", async () => {
+  it("grants what an administrator's request adds, only where the Cluster reports it", async () => {
     await fails('lxc config set m2 security.nesting=true', /muster cluster grant/);
     assert.equal((await show('m2')).config['security.nesting'], undefined);
     await patchCluster({ lxdAPI: { grantIn: ['default'] } });

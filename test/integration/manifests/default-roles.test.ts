@@ -36,7 +36,7 @@ describe('manifests: the default roles after an upgrade', () => {
   const mayTransfer = async (role: string): Promise<boolean> =>
     (await admin.send('GET', `${roles}/${role}`)).text.includes('instances/transfer');
 
-  it('get what the release adds, unless a person has changed their rules', async () => {
+  it('get what the release adds, unless a user has changed their rules', async () => {
     const text = await readFile(new URL(`../../../manifests/default/${file}`, import.meta.url), 'utf8');
     await sow(text.replaceAll('instances/transfer, ', ''));
     assert.equal(await mayTransfer('muster:link-peer'), false);

@@ -222,7 +222,7 @@ describe('daemon: a Git repository', function () {
     await waitForEvent(/Applied: GitRepository t\d+\/main, .* by "Ann .*: changed \.data\.value/);
   });
 
-  it('changes nothing for a broken commit, says where it is broken, and goes on healing', async () => {
+  it('changes nothing for a broken commit, reports the position, and keeps correcting drift', async () => {
     await add({ 'a.yaml': buildConfigMap('a'), 'b.yaml': buildConfigMap('b') });
     await repository.commit({ 'a.yaml': buildConfigMap('a', '2'), 'b.yaml': undefined });
     const cases = [
@@ -335,7 +335,7 @@ describe('daemon: a Git repository', function () {
     assert.match(said, /^Applied/);
   });
 
-  it('prunes neither data nor a whole folder unless it is told to', async () => {
+  it('prunes neither data nor a whole directory unless it is told to', async () => {
     const keep = {
       ...buildConfigMap('keep'),
       metadata: { name: 'keep', annotations: { 'muster.dev/prune': 'never' } },
@@ -388,7 +388,7 @@ describe('daemon: a Git repository', function () {
     );
   });
 
-  it('only reports drift where it is told so, until a commit changes the folder', async () => {
+  it('only reports drift where it is told so, until a commit changes the directory', async () => {
     await add({ 'a.yaml': buildConfigMap('a'), 'b.yaml': buildConfigMap('b') }, { drift: 'Report' });
     await editByHand('a');
     await api.delete(configMaps, at('b'), {}, signal);
@@ -407,7 +407,7 @@ describe('daemon: a Git repository', function () {
     await waitForEvent(/changed \.data\.value, overruling kubectl-edit/);
   });
 
-  it('leaves an object to the repository that had it first, until that lets go', async () => {
+  it('leaves an object to the first repository until that one releases it', async () => {
     await add(
       { 'x/a.yaml': buildConfigMap('a'), 'x/b.yaml': buildConfigMap('b') },
       { path: 'x', prune: 'Nothing' },
@@ -439,7 +439,7 @@ describe('daemon: a Git repository', function () {
     assert.equal(await valueOf('a'), '1');
   });
 
-  it('gives nobody the rights of an account, or a Secret, that they could not have anyway', async () => {
+  it('gives no user access to a ServiceAccount or Secret that the user lacks', async () => {
     await add({ 'a.yaml': buildConfigMap('a') });
     const binding = { ...bind('RoleBinding', 'edit', { kind: 'User', name: 'eve' }), metadata: at('eve') };
     await api.create(roleBindings, binding as never, signal);
@@ -653,7 +653,7 @@ describe('daemon: a Git repository', function () {
     });
   });
 
-  it('heals from the last good commit after a restart, though the repository is gone', async () => {
+  it('corrects drift from the last good commit after a restart, although the repository is gone', async () => {
     await add({ 'a.yaml': buildConfigMap('a') });
     await push({ 'a.yaml': 'broken: [' });
     server.intercept = (_, response) => Boolean(response.writeHead(404).end());

@@ -56,7 +56,7 @@ describe('daemon: a directory of manifests', function () {
     });
   }
 
-  it('applies what lies there at the start', async () => {
+  it('applies the existing files at the start', async () => {
     await waitForValue('one', '1');
     await waitForValue('two', '1');
   });
@@ -103,7 +103,7 @@ describe('daemon: a directory of manifests', function () {
     assert.deepEqual([await valueOf('one'), await valueOf('three')], ['2', '1']);
   });
 
-  it('tells of a broken file by file and line, keeps what it held, and goes on with the rest', async () => {
+  it('reports a broken file by file and line, keeps what it held, and continues with the rest', async () => {
     await write('a.yaml', `${configMap('one', '3')}\tbroken: yes\n`);
     await write('c.yaml', configMap('four', '1'));
     await waitForWarning(/^a\.yaml:7: /);
@@ -113,7 +113,7 @@ describe('daemon: a directory of manifests', function () {
     await waitForValue('one', '4');
   });
 
-  it('tells of an object that the API refuses', async () => {
+  it('reports an object that the API refuses', async () => {
     await write(
       'd.yaml',
       `${configMap('five', '1')}---\napiVersion: nowhere/v1\nkind: Thing\nmetadata: {name: x}\n`,
@@ -132,7 +132,7 @@ describe('daemon: a directory of manifests', function () {
     await waitForValue('four', undefined);
   });
 
-  it('does not take away what somebody else has taken over', async () => {
+  it('does not prune an object that another manager has taken over', async () => {
     await write('f.yaml', configMap('six', '1'));
     await waitForValue('six', '1');
     const mine = { metadata: { annotations: { 'muster.dev/manifest': null } } };

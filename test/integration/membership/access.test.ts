@@ -39,7 +39,7 @@ describe('daemon: logins and the audit log', function () {
     });
   }
 
-  it('gives out a login whose deeds can be read afterwards, and takes it back', async () => {
+  it('issues a login whose actions are audited, and revokes it', async () => {
     const admin = path.join(cluster.dataDir('n1'), 'admin.kubeconfig');
     // A login names the members, and the first one makes its own Member a moment after it serves.
     const clusterApi = cluster.api('n1');
@@ -65,7 +65,7 @@ describe('daemon: logins and the audit log', function () {
     assert.match(refused.stderr, /Unauthorized/);
   });
 
-  it('takes a policy from the data directory, and says what is wrong with it', async () => {
+  it('loads an audit policy from the data directory, and reports its errors', async () => {
     const root = await mkdtemp(path.join(tmpdir(), 'A3-policy-'));
     try {
       assert.equal((await describeAudit({ root })).policy, undefined);

@@ -110,7 +110,7 @@ describe('daemon: certificates', function () {
     );
   }
 
-  it("shows clients a chain of one's own on every member, and kubeconfigs trust it", async () => {
+  it("serves a custom certificate chain on every member, which kubeconfigs trust", async () => {
     const files = await issueChain('cloud.example.test');
     const certFile = path.join(cluster.root, 'own.crt');
     const keyFile = path.join(cluster.root, 'own.key');
@@ -141,7 +141,7 @@ describe('daemon: certificates', function () {
     await waitUntilTrusted('n2');
   });
 
-  it('says on the Member what is wrong with one that cannot be used, and shows the last good one on', async () => {
+  it('reports an unusable certificate on the Member, and keeps serving the last good one', async () => {
     const shown = await shownBy('n1');
     const wrong = { ...(await issueChain('third.example.test')), keyPem: createPrivateKeyPem() };
     const { data } = buildApiCertificateSecret(wrong);
@@ -160,7 +160,7 @@ describe('daemon: certificates', function () {
     await add('n3');
   });
 
-  it('goes on with certificates that have expired, and renews them', async () => {
+  it('continues with certificates that have expired, and renews them', async () => {
     const names = ['n1', 'n2', 'n3'];
     for (const name of names.toReversed()) await cluster.stop(name);
     for (const name of names) await expire(name);

@@ -99,7 +99,7 @@ describe('daemon: addresses for clients', function () {
     );
   });
 
-  it('says why it cannot listen, goes on with the rest, and tries again', async () => {
+  it('reports why it cannot listen, continues with the rest, and tries again', async () => {
     const taken = createServer();
     await new Promise<void>((resolve) => taken.listen(0, '127.0.0.7', resolve));
     const port = (taken.address() as { port: number }).port;

@@ -248,13 +248,13 @@ describe('daemon: a member removed as compromised', function () {
     return names.filter((_, index) => isOpen[index]);
   }
 
-  it('had the keys to everything', async () => {
+  it('has working credentials before its removal', async () => {
     // The cluster forgets a token half a minute after the member that has used it has come.
     const kept = harmless.filter((name) => name !== 'its own token');
     assert.deepEqual(await listOpen(kept), kept);
   });
 
-  it('opens nothing any more, and everybody else goes on', async () => {
+  it('has no working credentials after its removal, while other users continue', async () => {
     const startedMs = performance.now();
     const removing = removeMember('n3', { kubeconfig: adminOf('n1'), compromised: true, yes: true });
     let open = await listOpen(harmless);

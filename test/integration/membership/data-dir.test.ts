@@ -23,14 +23,14 @@ describe('daemon/data-dir: what the host agent made', () => {
     assert.notEqual(await findForeignEntry(dataDir, { mayHoldInstances: false }), undefined);
   });
 
-  it('is not all that may be there: so may the log of the member that was', async () => {
+  it('may also contain the audit log of the former member', async () => {
     await writeFile(join(root(), 'musterd.log'), '{}');
     const dataDir = describeDataDir(root());
     assert.deepEqual(await clearDataDir(dataDir), []);
     assert.equal(await findForeignEntry(dataDir, { mayHoldInstances: false }), undefined);
   });
 
-  it('goes with a reset, which leaves what people put there', async () => {
+  it("is removed by a reset, which keeps the user's own files", async () => {
     await writeFile(join(root(), 'notes.txt'), 'mine');
     assert.deepEqual(await clearDataDir(describeDataDir(root())), ['notes.txt']);
     assert.deepEqual((await readdir(root())).toSorted(), ['import', 'notes.txt']);

@@ -47,7 +47,7 @@ describe('daemon: init, token, join', function () {
     return lookUpQuestions(asking, systemClock);
   }
 
-  it('keeps private keys to itself', async () => {
+  it('makes private keys readable only by their owner', async () => {
     for (const file of ['cluster.key', 'member.key', 'admin.kubeconfig', 'config.json', 'peers.json']) {
       const { mode } = await stat(path.join(cluster.dataDir('n1'), file));
       assert.equal(mode & 0o777, 0o600, file);
@@ -60,13 +60,13 @@ describe('daemon: init, token, join', function () {
     assert.match(stderr, /^musterd: .*already contains the member n1 .*musterd run --data-dir/);
   });
 
-  it('refuses to run where no member is', async () => {
+  it('refuses to run in a data directory without a member', async () => {
     const { code, stderr } = await runMusterd(['run', '--data-dir', path.join(cluster.root, 'empty')]);
     assert.equal(code, 1);
     assert.match(stderr, /contains no member: create one with "musterd init"/);
   });
 
-  it('refuses to listen where somebody else does', async () => {
+  it('refuses a port that is in use', async () => {
     const { address } = await cluster.config('n1');
     const flags = ['--data-dir', cluster.dataDir('twin'), '--name', 'twin', '--address', address];
     const { code, stderr } = await runMusterd(['init', ...flags, '--log-level', 'silent']);
@@ -77,7 +77,7 @@ describe('daemon: init, token, join', function () {
     );
   });
 
-  it('tells wrong usage by another exit code', async () => {
+  it('has a separate exit code for wrong usage', async () => {
     assert.equal((await runMusterd(['init', '--name', 'x'])).code, 2);
     assert.equal((await runMusterd(['init', '--name', 'x', '--address', 'here'])).code, 2);
   });
@@ -143,7 +143,7 @@ describe('daemon: init, token, join', function () {
     assert.equal((await cluster.join('n5', encodeJoinToken(token))).code, 0);
   });
 
-  it('says that nobody answers', async () => {
+  it('reports that no member responds', async () => {
     const token = decodeJoinToken(await cluster.token('n1', 'n6'));
     const { code, stderr } = await cluster.join(
       'n6',
@@ -250,7 +250,7 @@ describe('daemon: init, token, join', function () {
     await clusterApi.delete(storagePools, { name: 'own' }, {}, signal);
   });
 
-  it('gives a Member that was applied the token for its host', async () => {
+  it('issues a join token for a Member that was applied', async () => {
     const clusterApi = cluster.api('n1');
     const { apiVersion, kind } = members;
     const address = `127.0.0.1:${await findFreePort()}`;
@@ -298,7 +298,7 @@ describe('daemon: init, token, join', function () {
     await assert.rejects(askWith(token), /it expired at .* create a new one with "muster cluster add n8"/);
   });
 
-  it('goes on where it was after a stop of the leader', async () => {
+  it('resumes after the leader has stopped', async () => {
     await cluster.stop('n1');
     const clusterApi = cluster.api('n2');
     await waitUntilFound('the others accept writes', () =>

@@ -167,7 +167,7 @@ describe('daemon: links between two clusters of one member', function () {
     for (const one of [end('a', 'b'), end('b', 'a')]) await waitForLink(one, 'Active');
   });
 
-  it('keeps notes of people, and no other keys', async () => {
+  it('accepts user.* keys, and no others', async () => {
     await muster('a', 'cluster link set b user.site=berlin');
     assert.equal((await muster('a', 'cluster link get b user.site')).stdout, 'berlin\n');
     assert.match(
@@ -178,7 +178,7 @@ describe('daemon: links between two clusters of one member', function () {
     assert.deepEqual((await waitForLink(end('a', 'b'), 'Active')).spec.config, { 'user.note': 'x' });
   });
 
-  it('refuses a token that is used, late, its own or for another type', async () => {
+  it('refuses a token that is used, expired, its own or for another type', async () => {
     const late = tamperWith(await issueLinkToken(end('a', 'late')), {
       expires_at: '2999-01-01T00:00:00Z',
     });
@@ -238,7 +238,7 @@ describe('daemon: links between two clusters of one member', function () {
     );
   });
 
-  it('lets nobody give a link what he may not act as, or use one without the right', async () => {
+  it('lets no user give a link groups that the user cannot impersonate, or use a link without the permission', async () => {
     const links = { verbs: ['*'], apiGroups: ['muster.dev'], resources: ['clusterlinks'] };
     await grant(hosts.api('b'), 'User', 'ann', links, {
       verbs: ['impersonate'],
@@ -301,7 +301,7 @@ describe('daemon: links between two clusters of one member', function () {
     );
   });
 
-  it('is public only with the right fingerprint, and asks as nobody', async () => {
+  it('requires the right fingerprint for a public link, which connects anonymously', async () => {
     const create = `cluster link create open --public --remote-address ${(await hosts.config('a')).address}`;
     const fingerprint = fingerprintOf(admin('a').caPem);
     assert.match(
@@ -339,7 +339,7 @@ describe('daemon: links between two clusters of one member', function () {
     connection.close();
   });
 
-  it('loses no more than its link to a cluster that hangs, floods or lies', async () => {
+  it('confines a hanging, flooding or lying cluster to its own link', async () => {
     using hostile = await startHostileCluster();
     const taker = end('b', 'hostile');
     await takeLinkToken(taker, hostile.token);
@@ -395,7 +395,7 @@ describe('daemon: links between two clusters of one member', function () {
     await ended;
   });
 
-  it('outlasts the exchange of both authorities', async () => {
+  it('survives the CA rotation of both clusters', async () => {
     await Promise.all(
       (['a', 'b'] as const).map(async (side) => {
         const former = admin(side).caPem;

@@ -95,7 +95,7 @@ describe('daemon: moving a member to another address', function () {
     await waitForState('n2');
   });
 
-  it('is reached there after a restart, by those that were told', async () => {
+  it('is reached at the new address after a restart', async () => {
     await cluster.stop('n2');
     await cluster.start('n2');
     await waitForState('n2');

@@ -69,7 +69,7 @@ describe('membership/renaming: the objects that name a member', function () {
     assert.equal(world.peers.findByName(former), undefined);
   }
 
-  it('get its new name, all of them, and then the former one is free', async () => {
+  it("all get the member's new name, which frees the former one", async () => {
     assert.equal(await world.countNaming('n2'), 7);
     const former = await takeName('west');
     await renameReferences(depsWith(), '77', signal);
@@ -80,7 +80,7 @@ describe('membership/renaming: the objects that name a member', function () {
     assert.equal(world.api.store.revision, revision, '; pass --again to rotate it again');
   });
 
-  it('belong to whom they belonged, but for the name itself', async () => {
+  it('keep their field managers, except for the name itself', async () => {
     const pool = (await clusterApi.list(storagePools, {}, signal)).items[0];
     const owners = (pool?.metadata.managedFields ?? []) as { manager: string; fieldsV1: object }[];
     const ownersOf = (field: string): readonly string[] =>
@@ -91,7 +91,7 @@ describe('membership/renaming: the objects that name a member', function () {
     );
   });
 
-  it('go on where it was killed, before and after any write, and both names are its own until the end', async () => {
+  it('resume after a kill at any write, while both names stay reserved', async () => {
     let kills = 0;
     for (const isWritten of [false, true]) {
       for (let limit = 1; ; limit += 1) {
@@ -117,7 +117,7 @@ describe('membership/renaming: the objects that name a member', function () {
     assert.ok(kills > 25, `${kills} kills`);
   });
 
-  it('are changed by two at the same time, and beside others who write', async () => {
+  it('are updated correctly by two concurrent runs, beside other writers', async () => {
     const former = await takeName('east');
     const place = (index: number) => ({ namespace: 'default', name: `on-n2-${index}` });
     const labels = { changed: 'yes' };

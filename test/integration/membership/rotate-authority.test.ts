@@ -31,7 +31,7 @@ import { waitUntilFound } from '../../support/wait-until.ts';
 const { signal } = new AbortController();
 const names = ['n1', 'n2', 'n3'];
 
-describe("daemon: exchanging the cluster's authority", function () {
+describe("daemon: exchanging the cluster's CA", function () {
   this.timeout(120_000);
   this.bail(true); // each goes on where the one before it ended
   let cluster: DaemonCluster;
@@ -200,7 +200,7 @@ describe("daemon: exchanging the cluster's authority", function () {
     }
   }
 
-  it('goes back to the one that there was, also when the other one signs', async () => {
+  it('rolls back to the former CA, also after the new one has begun to sign', async () => {
     await rotateAuthority({ kubeconfig: adminOf('n1'), endIn: '30d' });
     const signing = await authorityOn('n3');
     assert.notEqual(signing, held.formerPem);
@@ -216,7 +216,7 @@ describe("daemon: exchanging the cluster's authority", function () {
     assert.equal((await condition())?.reason, 'Canceled');
   });
 
-  it('has every member sign with another one, and everybody goes on as before', async () => {
+  it('switches every member to the new CA without interrupting clients', async () => {
     const servers = new Map(names.map((name) => [name, readKubeconfig(adminOf(name)).server]));
     const ofPerson = readKubeconfig(person());
     const clients = [
@@ -243,7 +243,7 @@ describe("daemon: exchanging the cluster's authority", function () {
     assert.equal((await condition())?.reason, 'Signing');
   });
 
-  it('goes on where it was after a restart in between', async () => {
+  it('resumes the rotation after a restart', async () => {
     await cluster.stop('n3');
     await cluster.start('n3');
     await waitForMember('n3');
@@ -254,7 +254,7 @@ describe("daemon: exchanging the cluster's authority", function () {
     await waitUntilFound('that of the host is', () => askAs(adminOf('n3'), 'n3'));
   });
 
-  it('keeps the key from the API, also from who may read every Secret', async () => {
+  it('hides the CA key from the API, also from a user who may read every Secret', async () => {
     const { keyPem } = await cluster
       .api('n1')
       .list(secrets, {}, signal)
@@ -270,7 +270,7 @@ describe("daemon: exchanging the cluster's authority", function () {
     assert(!JSON.stringify(answer).includes(keyPem.split('\n')[1] ?? 'nothing'));
   });
 
-  it('refuses a join token of before, says why, and takes in a host with one made now', async () => {
+  it('refuses a join token from before the rotation with the reason, and accepts a new one', async () => {
     const { code, stderr } = await cluster.join('n4', held.oldToken);
     assert.notEqual(code, 0);
     assert.match(stderr, /its CA was rotated after the token was created/);
@@ -280,13 +280,13 @@ describe("daemon: exchanging the cluster's authority", function () {
     assert.equal((await asking({ ...readKubeconfig(person()), server }))?.metadata.name, 'n1');
   });
 
-  it('brings people the new authority, and not another login', async () => {
+  it('refreshes the CA in a kubeconfig without replacing its login', async () => {
     await refreshKubeconfig({ kubeconfig: person() });
     assert.equal(readKubeconfig(person()).caPem, held.newPem + held.formerPem);
     assert.equal((await askAs(person(), 'n1'))?.metadata.name, 'n1');
   });
 
-  it('ends the former one for everybody who has not been given another', async () => {
+  it('retires the former CA, which ends the logins that were not renewed', async () => {
     const watching = await watchAs(person());
     const client = pollApi((name) => readKubeconfig(adminOf(name)));
     await rotateAuthority({ kubeconfig: adminOf('n1'), now: true });
@@ -311,7 +311,7 @@ describe("daemon: exchanging the cluster's authority", function () {
     );
   });
 
-  it('still tells a member that has missed it whether it belongs to the cluster', async () => {
+  it('still answers the membership query of a member that has missed the rotation', async () => {
     const peers = await readPeersFile(describeDataDir(cluster.dataDir('n3')).peers);
     const asking3 = { config: await cluster.config('n3'), identity: before3, logger: silentLogger };
     const answers = await askStanding(
@@ -322,7 +322,7 @@ describe("daemon: exchanging the cluster's authority", function () {
     assert(answers.every(({ standing }) => standing === 'member'));
   });
 
-  it('exchanges it once more, and says so to who loses his own login by that', async () => {
+  it('rotates a second time, and warns a user who would lose the login', async () => {
     await copyFile(adminOf('n2'), person());
     const [program, ...first] = musterProgram();
     const line = ['--kubeconfig', person(), 'cluster', 'rotate-authority', '--now', '--again'];
@@ -341,7 +341,7 @@ describe("daemon: exchanging the cluster's authority", function () {
     assert.notEqual(await authorityOn('n1'), held.newPem);
   });
 
-  it('starts again with what it has by now', async () => {
+  it('restarts with the rotated keys', async () => {
     await cluster.stop('n2');
     await cluster.start('n2');
     await waitForMember('n2');

@@ -145,7 +145,7 @@ describe('daemon: trust password', function () {
     assert.equal(isSlowedDown(), true, outcomes.join('\n'));
   });
 
-  it('ends when it is unset', async () => {
+  it('stops accepting the password when it is unset', async () => {
     assert.equal((await muster(['cluster', 'unset', 'core.trust_password'])).code, 0);
     assert.equal((await muster(['cluster', 'get', 'core.trust_password'])).stdout, 'false\n');
   });

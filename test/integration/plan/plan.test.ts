@@ -100,7 +100,7 @@ describe('plan: on three members', function () {
     ]);
   });
 
-  it('says what a change takes away from an instance', async () => {
+  it('reports what a change takes away from an instance', async () => {
     const found = await plan(buildObject('Profile', 'app', { security: { nesting: true } }));
     assert.deepEqual(listEffects(found), ['Instance web: Change Blocked', 'Profile app: Change']);
   });
@@ -118,7 +118,7 @@ describe('plan: on three members', function () {
     );
   });
 
-  it('says that a set replaces its replicas, or keeps their disks', async () => {
+  it('reports that a set replaces its replicas, or keeps their disks', async () => {
     assert.deepEqual(await effectsOf(buildSet('pool', '80Mi')), [
       'Instance pool-0: Create Restart Erase',
       'Instance pool-1: Create Restart Erase',

@@ -31,7 +31,7 @@ describe('runtime/api-connection', () => {
   const createMute = () => createServer((socket) => socket.resume());
 
   for (const [by, trust] of Object.entries({ authority: {}, key: { isServer: () => true } })) {
-    it(`ends a handshake with its request, where the server is known by its ${by}`, async () => {
+    it(`aborts a handshake with its request, where the server is verified by its ${by}`, async () => {
       const { connection, closed } = await connectTo(createMute(), trust);
       await assert.rejects(connection.send(asked, AbortSignal.timeout(200)), { name: 'TimeoutError' });
       await closed;

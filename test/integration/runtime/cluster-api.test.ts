@@ -45,7 +45,7 @@ describe('runtime cluster API over HTTPS', () => {
     await server.close();
   });
 
-  it("takes no answer of another party's that has so many values that they would fill the memory", async () => {
+  it("refuses a foreign response with so many values that it would fill the memory", async () => {
     const wary = createClusterApi({ server: server.url, ...server.adminTls, maxAnswerBytes: 16_000 });
     await clusterApi.create(configMaps, buildSettings({ a: 'x'.repeat(5_000) }), signal);
     assert(await wary.get(configMaps, name, signal));
@@ -74,7 +74,7 @@ describe('runtime cluster API over HTTPS', () => {
     await clusterApi.delete(configMaps, name, {}, signal);
   });
 
-  it('writes the status by itself', async () => {
+  it('writes the status through its subresource', async () => {
     await clusterApi.create(storagePools, buildPool('fast'), signal);
     const patch = {
       spec: { description: 'ignored' },
@@ -85,7 +85,7 @@ describe('runtime cluster API over HTTPS', () => {
     assert.deepEqual([stored.spec.description, stored.status?.members?.[0]?.state], [undefined, 'Created']);
   });
 
-  it('tells a refusal as the server meant it', async () => {
+  it('preserves the reason of an API error', async () => {
     const unserved = buildPool('fast', { spec: { driver: 'linstor' } });
     const invalid = await refusal(clusterApi.create<StoragePool>(storagePools, unserved, signal));
     assert.deepEqual(
@@ -112,7 +112,7 @@ describe('runtime cluster API over HTTPS', () => {
     }
   });
 
-  it('tells an unreachable server, an impatient caller and a slow answer apart', async () => {
+  it('distinguishes an unreachable server, an aborted call and a timeout', async () => {
     const silent = createServer((socket) => socket.resume());
     silent.listen(0, '127.0.0.1');
     await new Promise((resolve) => silent.once('listening', resolve));
@@ -132,7 +132,7 @@ describe('runtime cluster API over HTTPS', () => {
     }
   });
 
-  it('ends a watch as soon as it is called off', async () => {
+  it('ends a watch as soon as it is cancelled', async () => {
     const { resourceVersion } = await clusterApi.list(configMaps, {}, signal);
     const stop = new AbortController();
     const watch = clusterApi.watch(configMaps, { resourceVersion }, stop.signal)[Symbol.asyncIterator]();

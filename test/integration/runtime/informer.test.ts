@@ -70,7 +70,7 @@ describe('runtime informer over HTTPS', () => {
   const remove = (name: string) =>
     clusterApi.delete(configMaps, { namespace: 'default', name }, {}, stop.signal);
 
-  it('shows what is there, then what changes', async () => {
+  it('emits the existing objects, and then the changes', async () => {
     await create('a');
     const { informer, holds } = follow();
     await informer.synced;
@@ -81,7 +81,7 @@ describe('runtime informer over HTTPS', () => {
     await holds('b');
   });
 
-  it('goes on where it was when the server comes back', async () => {
+  it('resumes its watch when the server comes back', async () => {
     const { holds } = follow();
     await create('a');
     await holds('a');
@@ -98,7 +98,7 @@ describe('runtime informer over HTTPS', () => {
     }
   });
 
-  it('starts over when the history that it missed is gone', async () => {
+  it('relists when the history that it missed was compacted', async () => {
     const { holds } = follow();
     await create('a');
     await holds('a');
@@ -145,7 +145,7 @@ describe('runtime informer over HTTPS', () => {
     await running;
   });
 
-  it('counts the same event in one object, and holds a flood back', async () => {
+  it('aggregates repeated Events in one object, and rate-limits a flood', async () => {
     const options = { clusterApi, component: 'muster-test', host: 'a', ...tools };
     const recorder = createEventRecorder(options);
     const running = recorder.run(stop.signal);

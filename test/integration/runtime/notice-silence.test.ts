@@ -26,7 +26,7 @@ describe('runtime/notice-silence', () => {
     server.close();
   });
 
-  it('gives up a member that stands still, once', async () => {
+  it('times out once on a member that has stalled', async () => {
     far.pause();
     await clock.advance(60_000);
     assert.equal(said.length, 0);
@@ -34,13 +34,13 @@ describe('runtime/notice-silence', () => {
     assert.deepEqual(said, ['no response within 60 s']);
   });
 
-  it('waits for a program that has nothing to say', async () => {
+  it('keeps waiting for a program that prints nothing', async () => {
     for (let round = 0; round < 10; round += 1)
       await Promise.all([once(near, 'pong'), clock.advance(15_000)]);
     assert.deepEqual(said, []);
   });
 
-  it('waits for a member that reads nothing, but asks by itself', async () => {
+  it('keeps waiting for a member that reads nothing but sends pings', async () => {
     far.pause();
     for (let round = 0; round < 10; round += 1) {
       far.ping();
@@ -49,7 +49,7 @@ describe('runtime/notice-silence', () => {
     assert.deepEqual(said, []);
   });
 
-  it('blames nobody while it does not listen, as behind "| less"', async () => {
+  it('does not time out while its own output is blocked, as behind "| less"', async () => {
     near.pause();
     await clock.advance(600_000);
     assert.deepEqual(said, []);

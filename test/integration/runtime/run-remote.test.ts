@@ -6,7 +6,7 @@ import { WebSocketServer } from 'ws';
 import { runRemote } from '../../../src/runtime/run-remote.ts';
 
 describe('runtime/run-remote', () => {
-  it('waits for a busy member on a kept connection longer than that may be idle', async () => {
+  it('waits for a busy member beyond the idle timeout of a reused connection', async () => {
     await using server = createServer({ keepAliveTimeout: 2_000 }, (_request, response) => response.end());
     new WebSocketServer({ server, verifyClient: (_client, accept) => void setTimeout(accept, 1_300, true) });
     await once(server.listen(0, '127.0.0.1'), 'listening');

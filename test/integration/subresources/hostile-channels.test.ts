@@ -183,7 +183,7 @@ describe('subresources: hostile clients of sessions', function () {
     },
   ];
   for (const { name, bytes } of ignored) {
-    it(`goes on after ${name}`, async () => {
+    it(`continues after ${name}`, async () => {
       const socket = await open('websocket');
       assert.match(await echo(socket, Buffer.concat([bytes, say(0, 'still here')])), /still here/);
       await end(socket);

@@ -118,7 +118,7 @@ describe('daemon: sessions in instances', function () {
     await fourth.closed;
   });
 
-  it('tells what the instances of all members use, and what the loss of one would cost', async () => {
+  it('reports what the instances of all members use, and what the loss of one would cost', async () => {
     const request = { method: 'GET', path: `${musterPath}/usages` } as const;
     const used = await requestOnce<Record<'instances' | 'members', object>>(
       loginAt('n1'),
@@ -188,7 +188,7 @@ describe('daemon: sessions in instances', function () {
     }
   }
 
-  it('says that nothing listens at a port', async () => {
+  it('reports that nothing listens at a port', async () => {
     const forward = kubectl('kubectl', 'n1', ['port-forward', 'pod/on-n2', ':81', '--address', '127.0.0.1']);
     try {
       const [line] = (await once(forward.stdout, 'data')) as [Buffer];
@@ -200,7 +200,7 @@ describe('daemon: sessions in instances', function () {
     }
   });
 
-  it('tells what instances and members use, whichever is asked', async () => {
+  it('reports the usage of instances and members through any member', async () => {
     const ask = async (...args: readonly string[]) => {
       const child = kubectl('kubectl', 'n1', args);
       const [stdout, stderr] = await Promise.all([text(child.stdout), text(child.stderr)]);

@@ -83,7 +83,7 @@ describe('subresources: shells that wait', function () {
     return clock.now() - startMs;
   }
 
-  it('goes on after a lost connection with its last output, until it is closed in order', async () => {
+  it('resumes after a lost connection with its last output, until it is closed normally', async () => {
     const first = await keep();
     await first.type('a'.repeat(3 * replayedBytes));
     await first.type('end');
@@ -100,7 +100,7 @@ describe('subresources: shells that wait', function () {
     await allEnd();
   });
 
-  it('is taken from a client that reads nothing, whose words then count no more', async () => {
+  it('is taken over from a stalled client, whose input is then ignored', async () => {
     const first = await keep();
     first.socket.pause();
     for (let count = 0; count < 20; count += 1) first.socket.send(Buffer.alloc(1_000_000));
@@ -130,7 +130,7 @@ describe('subresources: shells that wait', function () {
     assert.ok(running.size === 0 && waitedMs >= 300_000, `${waitedMs} ms`);
   });
 
-  it('ends with the Session, also while nobody is there', async () => {
+  it('ends with the Session, also while no client is attached', async () => {
     const [left, used] = [await keep('left-one'), await keep('used-one')];
     left.socket.terminate();
     await bench.browser.send('DELETE', '/ui/session', undefined, { cookie });
@@ -138,7 +138,7 @@ describe('subresources: shells that wait', function () {
     assert.ok((await waitOut()) < 200_000);
   });
 
-  it('tells how the program has ended, and starts anew then', async () => {
+  it('reports how the program has exited, and then starts a new one', async () => {
     const ended = await open('command=false&tty=true&keep=abcdefgh');
     assert.equal(await ended.closed, 1000);
     assert.match(String(ended.messages.at(-1)), /exit status 1/);

@@ -35,14 +35,14 @@ const safeguards: Readonly<Record<string, Edit | readonly Edit[]>> = {
 };
 
 describe('proof: no instance runs twice, in simulation', () => {
-  it('holds over 100 seeds, after which all instances run', async () => {
+  it('never runs an instance twice over 100 seeds, and ends with all running', async () => {
     const { overlaps, down, healed, moved } = await runSeeds(100);
     assert.deepEqual({ overlaps, down }, { overlaps: [], down: [] });
     assert(healed > 20 && moved > 20, `too little happened: ${healed} healed, ${moved} moved`);
   });
 
   for (const [name, edit] of Object.entries(safeguards)) {
-    it(`is found broken without ${name}`, async () => {
+    it(`detects a violation without ${name}`, async () => {
       assert.notDeepEqual((await runSeeds(1_000, [edit].flat())).overlaps, []);
     });
   }

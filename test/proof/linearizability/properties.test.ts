@@ -26,7 +26,7 @@ const planned: fc.Arbitrary<readonly PlannedOperation[]> = fc.array(
 );
 
 describe('linearizability: histories of a simulated object', () => {
-  it('accepts whatever an object answered at one instant of each operation', () => {
+  it('accepts any history in which each operation takes effect at one instant', () => {
     fc.assert(
       fc.property(planned, fc.nat(), (plan, seed) => {
         const { operations } = simulate(plan, seed);

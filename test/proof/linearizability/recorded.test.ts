@@ -14,7 +14,7 @@ describe('linearizability: recorded histories with a known verdict', function ()
   this.timeout(20_000);
   const rows = read('verdicts.csv').trim().split('\n').slice(1);
 
-  it('has 56 of them, good and bad', () => {
+  it('has 56 recorded histories, valid and invalid', () => {
     assert.equal(rows.length, 56);
     assert(rows.some((row) => row.endsWith('true')) && rows.some((row) => row.endsWith('false')));
   });

@@ -10,7 +10,7 @@ const root = path.join(import.meta.dirname, '..', '..', '..');
 
 describe('mutations', () => {
   for (const { name, edits, library, faults } of mutations) {
-    it(`finds what it changes for "${name}", once`, () => {
+    it(`finds the code for the mutation "${name}" exactly once`, () => {
       for (const edit of edits) {
         const source = readFileSync(path.join(root, edit.file), 'utf8');
         assert.notEqual(rewrite(source, edit), source);
@@ -20,7 +20,7 @@ describe('mutations', () => {
     });
   }
 
-  it('refuses a piece that is not there', () => {
+  it('refuses a mutation whose code is not found', () => {
     const edit = { file: 'a.ts', find: 'something', replacement: '' };
     assert.throws(() => rewrite('nothing of it', edit), /a\.ts has 0 times, not once/);
   });

@@ -135,7 +135,7 @@ export const secondLines: readonly SecondLine[] = [
     ],
     test: {
       file: 'test/unit/consensus/store/leading/take-over.test.ts',
-      title: 'shuts out the former term',
+      title: 'fences the former term',
     },
   },
 ];

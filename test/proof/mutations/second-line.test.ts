@@ -19,7 +19,7 @@ describe('mutations of the second line', function () {
       assert.equal(await countFailures(line, true), 1);
     });
 
-    it(`finds what it changes for "${line.name}", once`, () => {
+    it(`finds the code for the mutation "${line.name}" exactly once`, () => {
       for (const edit of line.edits) {
         const source = readFileSync(path.join(root, edit.file), 'utf8');
         assert.notEqual(rewrite(source, edit), source);

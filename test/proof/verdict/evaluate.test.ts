@@ -139,7 +139,7 @@ describe('verdict', () => {
     );
   });
 
-  it('finds that no watcher saw some of it', () => {
+  it('detects revisions that no watcher saw', () => {
     const late = { ...watch(), startRevision: 20 };
     const found = evaluate(new Recorder(), [watch(), late]).map(({ check }) => check);
     assert.deepEqual(found, ['covered']);

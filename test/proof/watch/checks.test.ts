@@ -140,7 +140,7 @@ describe('watch checks', () => {
     });
   }
 
-  it('begin with the first list that is followed', () => {
+  it('start checking at the first list that a watch follows', () => {
     const idle: WatchStream = { ...start, startRevision: 5, items: [] };
     const log = joinStreams([idle, whole]);
     assert.deepEqual([log.firstRevision, log.gaps], [10, []]);
@@ -157,7 +157,7 @@ describe('watch checks', () => {
     assert.deepEqual(log.gaps, [[17, 30]]);
   });
 
-  it('take what became of an object that no watcher saw coming', () => {
+  it('accept changes of an object whose creation no watcher saw', () => {
     const items = [change('DELETED', '31 unseen=1'), bookmark(40)];
     const late = { ...start, startRevision: 30, initial: undefined };
     const streams: WatchStream[] = [whole, { ...late, items }, { ...late, selector: red, items }];

@@ -70,7 +70,7 @@ export function describeBlockDriver(title: string, open: () => TransferEnd): voi
       assert.deepEqual([await run('ls'), (await observe()).snapshots], ['large\nletter\n', [first]]);
     });
 
-    it('shrinks at rest, and not below what it holds', async () => {
+    it('shrinks while unused, but not below its content', async () => {
       await assert.rejects(limit(32), /its data needs/);
       await run('rm large');
       await limit(32);
@@ -86,7 +86,7 @@ export function describeBlockDriver(title: string, open: () => TransferEnd): voi
       assert.equal(await run('cat letter'), 'kept\n');
     });
 
-    it('packs a snapshot for two at once, and lets go of it', async () => {
+    it('packs a snapshot for two concurrent readers, and then unmounts it', async () => {
       const pack = async () =>
         buffer((await open().driver.pack?.(open().pool, first, signal)) ?? assert.fail());
       for (const input of await Promise.all([pack(), pack()]))
@@ -94,7 +94,7 @@ export function describeBlockDriver(title: string, open: () => TransferEnd): voi
       assert.equal((await observe()).hasLeftovers, false);
     });
 
-    it('has room for all of a guest’s disk, and for its memory', async () => {
+    it('has space for all of a guest’s disk, and for its memory', async () => {
       await run('touch root.img');
       await apply({ action: 'growDisk', name, sizeBytes: 100 * mib });
       await run('fallocate -l 100M root.img');

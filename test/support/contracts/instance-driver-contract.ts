@@ -60,11 +60,11 @@ export function describeInstanceDriver(name: string, open: () => InstanceWorld):
     };
     const untilStopped = () => eventually(observe, (seen) => seen?.state === 'Stopped');
 
-    it('finds nothing before it made anything', async () => {
+    it('observes nothing before anything is created', async () => {
       assert.deepEqual([await observe(), await open().driver.list(signal)], [undefined, []]);
     });
 
-    it('writes an instance down', async () => {
+    it('defines an instance', async () => {
       const { spec } = open();
       await apply({ action: 'define', spec });
       await apply({ action: 'define', spec });
@@ -93,7 +93,7 @@ export function describeInstanceDriver(name: string, open: () => InstanceWorld):
       );
     });
 
-    it('starts it, and once only', async () => {
+    it('starts the instance idempotently', async () => {
       await act('start');
       const first = await observe();
       await act('start');
@@ -120,7 +120,7 @@ export function describeInstanceDriver(name: string, open: () => InstanceWorld):
       );
     });
 
-    it('ends a program that is not wanted any more', async () => {
+    it('kills a program whose session is aborted', async () => {
       const { driver, spec } = open();
       const wanted = new AbortController();
       const session = await driver.open(spec.name, runs('cat'), wanted.signal);
@@ -128,7 +128,7 @@ export function describeInstanceDriver(name: string, open: () => InstanceWorld):
       await assert.rejects(session.ended, /enough/);
     });
 
-    it('tells what its console has shown', async () => {
+    it('reports what its console has shown', async () => {
       const { driver, spec } = open();
       const log = { isFollowed: false };
       await assert.rejects(driver.log('default_other', log, signal), (error) =>
@@ -137,7 +137,7 @@ export function describeInstanceDriver(name: string, open: () => InstanceWorld):
       await assert.doesNotReject(text(await driver.log(spec.name, log, signal)));
     });
 
-    it('has one console, for one at a time', async () => {
+    it('allows one console client at a time', async () => {
       const { driver, spec } = open();
       const first = new AbortController();
       const session = await driver.console(spec.name, first.signal);
@@ -168,7 +168,7 @@ export function describeInstanceDriver(name: string, open: () => InstanceWorld):
       assert.deepEqual((await observe())?.spec, open().spec);
     });
 
-    it('holds it to other limits while it runs, and to none', async () => {
+    it('changes and removes limits while the instance runs', async () => {
       const { pid } = await observeRunning();
       for (const memoryBytes of [96 * 1024 * 1024, 80 * 1024 * 1024, undefined]) {
         const limits = memoryBytes === undefined ? {} : { memoryBytes };
@@ -183,7 +183,7 @@ export function describeInstanceDriver(name: string, open: () => InstanceWorld):
       await act('update');
     });
 
-    it('plugs a device into it, once, and takes it away again', async () => {
+    it('attaches a device idempotently, and detaches it', async () => {
       const { device, spec } = open();
       const of = { name: spec.name, device: device.spec };
       const { pid } = await observeRunning();
@@ -217,7 +217,7 @@ export function describeInstanceDriver(name: string, open: () => InstanceWorld):
       }
     });
 
-    it('keeps it still while something is done, which nobody notices, and not for ever', async () => {
+    it('freezes the instance temporarily, without reporting it and with a timeout', async () => {
       const { driver, spec } = open();
       const seen: (boolean | undefined)[] = [];
       const look = async (): Promise<void> => {
@@ -238,7 +238,7 @@ export function describeInstanceDriver(name: string, open: () => InstanceWorld):
       await assert.rejects(act('delete'), (error) => isHostError(error, 'InUse'));
     });
 
-    it('tells that an instance ended', async () => {
+    it('reports that an instance ended', async () => {
       const ended: string[] = [];
       const watching = new AbortController();
       open().driver.watchExits((name) => ended.push(name), watching.signal);
@@ -273,7 +273,7 @@ export function describeInstanceDriver(name: string, open: () => InstanceWorld):
       await act('kill');
     });
 
-    it('leaves nothing when it is deleted, and is deleted once only', async () => {
+    it('deletes the instance idempotently, and leaves nothing', async () => {
       await act('delete');
       await act('delete');
       assert.deepEqual([await observe(), await open().driver.list(signal)], [undefined, []]);

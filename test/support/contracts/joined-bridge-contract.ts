@@ -76,14 +76,14 @@ export function describeJoinedBridge(
       );
     });
 
-    it('has one gateway answer, that of the card’s own member', () => {
+    it("lets only the gateway on the NIC's own member answer", () => {
       const answers = lab.run('c2', 'busybox arping -b -c2 -w3 -I eth0 10.9.0.1').match(/(?<=\[).*(?=\])/g);
       assert.deepEqual([...new Set(answers)], [network.status.nodes?.[1]?.hwaddr]);
     });
 
     it('lets a member reach the cards of the others', () => untilReaches('m1', '10.9.0.13'));
 
-    it('lets go of a member that has left, and leaves nothing in the end', async () => {
+    it('removes the tunnel to a member that has left, and leaves nothing after the deletion', async () => {
       await keepOn(2);
       await untilReaches('c1', '10.9.0.12');
       if (mode !== 'external') assert.equal(lab.succeeds('c3', 'ping -c1 -W2 10.9.0.11'), false);

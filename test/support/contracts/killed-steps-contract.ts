@@ -113,7 +113,7 @@ export function describeKilledSteps(
     );
     for (const entry of toCome.filter(([title]) => only.test(title))) {
       const [title, describeOperation] = entry;
-      it(`ends ${title} in the same place`, async () => {
+      it(`reaches the same end state for ${title} after a kill at any step`, async () => {
         const from = { kind: 'image', digest, image: open().image } as const;
         // Those that a pattern has left out are done plainly.
         for (const [, earlier] of toCome.splice(0, toCome.indexOf(entry))) {

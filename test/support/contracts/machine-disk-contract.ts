@@ -15,7 +15,7 @@ const first = { volume: name, snapshot: 'first' };
 
 /** Read and written by QEMU's own block layer. The pool exists, and is empty before and afterwards. */
 export function describeMachineDisk(title: string, open: () => TransferEnd): void {
-  describe(`the disk of a machine on ${title}`, () => {
+  describe(`the disk of a VM on ${title}`, () => {
     const apply = (step: StorageStep) => open().driver.apply(open().pool, step, signal);
     // It fails where a read finds another pattern, or lies beyond the end.
     const use = (...orders: readonly string[]) =>
@@ -46,7 +46,7 @@ export function describeMachineDisk(title: string, open: () => TransferEnd): voi
       assert.match(await use('read -P 1 1M 64k', 'length'), /^8 MiB$/m);
     });
 
-    it('grows, and goes back to a snapshot', async () => {
+    it('grows, and restores a snapshot', async () => {
       await apply({ action: 'growDisk', name, sizeBytes: 100 * mib });
       await use('read -P 0 99M 64k', 'write -P 2 99M 64k');
       await apply({ action: 'createSnapshot', ...first });

@@ -32,7 +32,7 @@ export function describeNetworkDriver(name: string, open: () => NetworkWorld): v
     };
     const hostIds = async () => (await open().driver.observe(open().spec, signal)).hostIds;
 
-    it('makes all of it, and has nothing to do afterwards', async () => {
+    it('creates the whole network, and plans no further steps', async () => {
       await converge();
       assert.deepEqual(await look(), []);
     });
@@ -61,7 +61,7 @@ export function describeNetworkDriver(name: string, open: () => NetworkWorld): v
       assert.deepEqual(await look(), []);
     });
 
-    it('knows hosts until they are removed', async () => {
+    it('keeps DHCP host entries until they are removed', async () => {
       const { driver, spec } = open();
       const host = { id: 'mv1', hwaddr: '00:16:3e:00:00:02', isUnfiltered: false };
       const renamed = { ...host, name: { name: 'web', namespace: 'default' } };
@@ -73,7 +73,7 @@ export function describeNetworkDriver(name: string, open: () => NetworkWorld): v
       assert.deepEqual(await hostIds(), []);
     });
 
-    it('leaves nothing when it is deleted, and is deleted once only', async () => {
+    it('deletes the network idempotently, and leaves nothing', async () => {
       const { driver, spec } = open();
       await driver.apply(spec, { action: 'deleteNetwork' }, signal);
       await driver.apply(spec, { action: 'deleteNetwork' }, signal);

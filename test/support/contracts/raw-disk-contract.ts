@@ -87,7 +87,7 @@ export function describeRawDisk(title: string, open: () => TransferEnd, openFile
       await assert.rejects(apply({ action: 'growDisk', name, sizeBytes: 8 * mib }), /cannot shrink/);
     });
 
-    it('goes back to a snapshot with the files beside it, and is copied and renamed', async () => {
+    it('restores a snapshot with the files beside it, and is copied and renamed', async () => {
       await runInVolume(open(), name, 'echo first >uefi.vars');
       await apply({ action: 'createSnapshot', ...first });
       await apply({ action: 'growDisk', name, sizeBytes: 16 * mib });

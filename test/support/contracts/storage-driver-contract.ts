@@ -60,16 +60,16 @@ export function describeStorageDriver(name: string, open: () => StorageWorld): v
       assert.equal(readFileSync(path, 'utf8'), text);
     };
 
-    it('finds nothing before it made anything', async () => {
+    it('observes nothing before anything is created', async () => {
       assert.deepEqual(await observe(), { exists: false, ...nothing });
     });
 
-    it('makes a pool, and once only', async () => {
+    it('makes a pool idempotently', async () => {
       await apply({ action: 'createPool' }, { action: 'createPool' });
       assert.deepEqual(await observe(), { exists: true, ...nothing });
     });
 
-    it('refuses the place of another pool', async () => {
+    it('refuses the location of another pool', async () => {
       const { driver, pool, sharesSources = false } = open();
       const other = { ...pool, name: 'other', uid: 'other' };
       const creation = driver.apply(other, { action: 'createPool' }, signal);
@@ -79,19 +79,19 @@ export function describeStorageDriver(name: string, open: () => StorageWorld): v
       assert.equal((await observe()).exists, true);
     });
 
-    it('makes a volume from an image, and once only', async () => {
+    it('makes a volume from an image idempotently', async () => {
       await apply(createVolume(), createVolume());
       if (isReal()) assert(existsSync(await find(web, 'bin', 'busybox')));
       assert.deepEqual(await names(), [web]);
     });
 
-    it('makes a volume from nothing', async () => {
+    it('creates an empty volume', async () => {
       await apply(createVolume('default_empty_1', { kind: 'nothing' }));
       assert(statSync(await find('default_empty_1')).isDirectory());
       await apply(deleteVolume('default_empty_1'));
     });
 
-    it('leaves no volume when its making fails', async () => {
+    it('leaves no volume if its creation fails', async () => {
       const image = { ...open().image, path: '/nonexistent' };
       await assert.rejects(
         apply(createVolume('default_broken_1', { kind: 'image', digest: `sha256:${'1'.repeat(64)}`, image })),
@@ -100,7 +100,7 @@ export function describeStorageDriver(name: string, open: () => StorageWorld): v
       assert.deepEqual([await names(), (await observe()).hasLeftovers], [[web], false]);
     });
 
-    it('leaves no volume when its making is given up', async () => {
+    it('leaves no volume if its creation is aborted', async () => {
       const { driver, pool } = open();
       const late = 'default_late_1';
       const atOnce = new AbortController();
@@ -116,7 +116,7 @@ export function describeStorageDriver(name: string, open: () => StorageWorld): v
       if (status === 'fulfilled') await apply(deleteVolume(late));
     });
 
-    it('does not take a volume in the making for a leftover', async () => {
+    it('does not mistake a volume that is being created for a leftover', async () => {
       const making = { isOver: false };
       const made = apply(createVolume('default_slow_1')).finally(() => {
         making.isOver = true;
@@ -135,7 +135,7 @@ export function describeStorageDriver(name: string, open: () => StorageWorld): v
       assert.deepEqual(await names(), [web]);
     });
 
-    it('takes a snapshot, and once only', async () => {
+    it('takes a snapshot idempotently', async () => {
       await write(web, 'before');
       const step = { action: 'createSnapshot', volume: web, snapshot: 'first' } as const;
       await apply(step);
@@ -164,7 +164,7 @@ export function describeStorageDriver(name: string, open: () => StorageWorld): v
       await apply(deleteVolume('default_past_1'), deleteVolume('default_twin_1'));
     });
 
-    it('keeps, copies and restores one that is shared, whose files belong to the same users wherever it is', async () => {
+    it('snapshots, copies and restores a shared volume with the same file owners', async () => {
       const data = 'volume_default_data_1';
       const copy = 'volume_default_copy_1';
       const first = { volume: data, snapshot: 'first' };
@@ -190,7 +190,7 @@ export function describeStorageDriver(name: string, open: () => StorageWorld): v
       await apply(deleteVolume(data), deleteVolume(copy));
     });
 
-    it('restores a snapshot, as often as one likes', async () => {
+    it('restores a snapshot repeatedly', async () => {
       const step = { action: 'restoreSnapshot', volume: web, snapshot: 'first' } as const;
       for (const text of ['after', 'once more']) {
         await write(web, text);
@@ -200,7 +200,7 @@ export function describeStorageDriver(name: string, open: () => StorageWorld): v
       assert.equal((await observe()).hasLeftovers, false);
     });
 
-    it('says that there is no such snapshot, and leaves the volume alone', async () => {
+    it('reports that there is no such snapshot, and leaves the volume alone', async () => {
       const step = { action: 'restoreSnapshot', volume: web, snapshot: 'never' } as const;
       await assert.rejects(apply(step), (error) => isHostError(error, 'NotFound'));
       await assertHolds(web, 'before');
@@ -231,7 +231,7 @@ export function describeStorageDriver(name: string, open: () => StorageWorld): v
       assert.equal((await observe()).hasLeftovers, false);
     });
 
-    it('renames a volume with its snapshots, and once only', async () => {
+    it('renames a volume with its snapshots idempotently', async () => {
       const to = 'default_other_1';
       const step = { action: 'renameVolume', volume: web, to } as const;
       await apply(step, step);
@@ -280,13 +280,13 @@ export function describeStorageDriver(name: string, open: () => StorageWorld): v
       assert(!isAlone || freed > 0.8 * bytes, `only ${freed} bytes were released`);
     });
 
-    it('deletes a snapshot, and once only', async () => {
+    it('deletes a snapshot idempotently', async () => {
       const step = { action: 'deleteSnapshot', volume: web, snapshot: 'first' } as const;
       await apply(step, step);
       assert.deepEqual([(await observe()).snapshots, await names()], [[], [web]]);
     });
 
-    it('deletes a volume with its snapshots, and once only', async () => {
+    it('deletes a volume with its snapshots idempotently', async () => {
       await apply(
         { action: 'createSnapshot', volume: web, snapshot: 'last' },
         deleteVolume(),
@@ -296,7 +296,7 @@ export function describeStorageDriver(name: string, open: () => StorageWorld): v
       assert.deepEqual([snapshots, volumes], [[], []]);
     });
 
-    it('deletes the pool, and once only', async () => {
+    it('deletes the pool idempotently', async () => {
       await apply({ action: 'deletePool' }, { action: 'deletePool' });
       assert.equal((await observe()).exists, false);
     });

@@ -112,7 +112,7 @@ export function describeStoreContract(open: () => StoreUnderTest): void {
     assert.equal(store.get(key), undefined);
   });
 
-  it('keeps conflicts of concurrent transactions to themselves', async () => {
+  it('fails only the conflicting one of concurrent transactions', async () => {
     const { store, prefix } = open();
     const key = `${prefix}race`;
     const race = Array.from({ length: 8 }, (_, index) =>
@@ -125,7 +125,7 @@ export function describeStoreContract(open: () => StoreUnderTest): void {
     assert.equal(new Set(revisions).size, 8);
   });
 
-  it('gives out dense revisions', async () => {
+  it('assigns consecutive revisions', async () => {
     const { store, prefix } = open();
     const keys = Array.from({ length: 20 }, (_, index) => `${prefix}dense/${index}`);
     const revisions = await Promise.all(keys.map((key) => mustCommit(store, [put(key, 'x')])));
@@ -210,7 +210,7 @@ export function describeStoreContract(open: () => StoreUnderTest): void {
     assert.deepEqual(seen, ['+a=2', '+b=3']);
   });
 
-  it('refuses what is older than the history', () => {
+  it('refuses a revision that has been compacted', () => {
     const { store } = open();
     if (store.compactedRevision === 0) return;
     const tooOld = store.compactedRevision - 1;
@@ -233,7 +233,7 @@ export function describeStoreContract(open: () => StoreUnderTest): void {
     );
   });
 
-  it('refuses a term that does not lead', async () => {
+  it("refuses a write from a term that is not the leader's", async () => {
     const { store, prefix } = open();
     const transaction = { conditions: [], operations: [put(`${prefix}fenced`, 'x')], term: 0 };
     await assert.rejects(store.commit(transaction, AbortSignal.timeout(5_000)), (error) =>

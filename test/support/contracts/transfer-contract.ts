@@ -109,7 +109,7 @@ export function describeTransfer(name: string, from: () => TransferEnd, to: () =
       await assert.rejects(readOffer(sourceOf(from()), signal), (error) => isHostError(error, 'NotFound'));
     });
 
-    it('brings the snapshots, and no volume while that is being written to', async () => {
+    it('transfers the snapshots, but does not publish a volume that is still being written', async () => {
       await apply(from(), { action: 'createVolume', volume: { name: sent, from: { kind: 'nothing' } } });
       await apply(from(), { action: 'createSnapshot', volume: sent, snapshot: 'passing' });
       held.first = await runInVolume(from(), sent, furnish + describeFiles);
@@ -140,7 +140,7 @@ export function describeTransfer(name: string, from: () => TransferEnd, to: () =
       assert.deepEqual([snapshots, inTransfer], [[{ volume: received, snapshot: 'first' }], undefined]);
     });
 
-    it('has brought a snapshot that can be restored, and replaces a volume that is there', async () => {
+    it('transfers a restorable snapshot, and replaces an existing volume', async () => {
       await apply(to(), { action: 'restoreSnapshot', volume: received, snapshot: 'first' });
       assert.equal(await runInVolume(to(), received, describeFiles), held.first);
       await pass(false);
@@ -169,7 +169,7 @@ export function describeTransfer(name: string, from: () => TransferEnd, to: () =
       return bytes;
     }
 
-    it('takes a snapshot of another cluster beside the volume, and of it only what differs', async () => {
+    it("receives another cluster's snapshot beside the volume, sending only the differences", async () => {
       const before = await runInVolume(to(), received, describeFiles);
       await runInVolume(
         from(),
@@ -194,7 +194,7 @@ export function describeTransfer(name: string, from: () => TransferEnd, to: () =
       await runInVolume(to(), received, '[ "$(echo ../*)" = "../rootfs ../tpm-1" ]');
     });
 
-    it('takes no link in the place of the root file system', async () => {
+    it('refuses a symlink in place of the root file system', async () => {
       await runInVolume(from(), sent, 'find . -mindepth 1 -delete');
       await apply(from(), { action: 'createSnapshot', volume: sent, snapshot: 'empty' });
       if (to().isSimulated === true) return;
@@ -206,7 +206,7 @@ export function describeTransfer(name: string, from: () => TransferEnd, to: () =
       await runInVolume(to(), received, 'grep -q far sly');
     });
 
-    it('leaves nothing on either side when it is given up', async () => {
+    it('leaves nothing on either side when the transfer is aborted', async () => {
       await pass(true);
       await endTransfer(sourceOf(from()), 'test');
       assert.equal((await observe(from())).inTransfer, undefined);

@@ -62,7 +62,7 @@ export function describeDelegation(guest: GuestHost): void {
     assert.equal(said, 'before\n');
   });
 
-  it('shows it no other, and holds it to its quota', async () => {
+  it('hides other datasets from the container, and enforces its quota', async () => {
     assert.equal(await inside('zfs list -H -o name'), 'lent\nlent/blue\nlent/blue/data\n');
     for (const line of [
       'set quota=none lent/blue',
@@ -73,14 +73,14 @@ export function describeDelegation(guest: GuestHost): void {
       assert.match(await inside(`zfs ${line}`), /^cannot .*failed\n$/s);
   });
 
-  it('takes one back and gives another while it runs, and once only', async () => {
+  it('replaces a delegated dataset while the container runs, idempotently', async () => {
     await guest.host.instances.apply({ action: 'unplug', name, device: deviceOf('lent/blue').spec }, signal);
     await plug('lent/green');
     await plug('lent/green');
     assert.equal(await inside('zfs list -H -o name'), 'lent\nlent/green\n');
   });
 
-  it('refuses one that the member has not given up, and those of pools', async () => {
+  it('refuses a dataset that the host has not released, and those of pools', async () => {
     await assert.rejects(plug('lent/plain'), /zfs set zoned=on lent\/plain/);
     for (const dataset of ['lent', 'lent/muster-roots'])
       await assert.rejects(plug(dataset), new RegExp(`delegating ${dataset}: it belongs to a storage pool`));

@@ -32,7 +32,7 @@ export function describeZfsImports({ run }: GuestHost): void {
     assert.equal(await describeOddFiles('/tmp/web/now'), await describeOddFiles('/tmp/lxd/web/rootfs'));
   });
 
-  it('receives a machine with its snapshot, and refuses its disk as a container', async () => {
+  it('receives a VM with its snapshot, and refuses its disk as a container', async () => {
     run(`
       zfs create -s -V 8M theirs/db; sleep 2
       for device in /dev/zd*; do [ "$(/lib/udev/zvol_id $device)" != theirs/db ] || break; done

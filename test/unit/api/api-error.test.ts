@@ -17,7 +17,7 @@ describe('API errors', () => {
     });
   });
 
-  it('are told by their reasons', () => {
+  it('are matched by their reasons', () => {
     const error = apiError('NotFound', 'no');
     assert.equal(isApiError(error), true);
     assert.equal(isApiError(error, 'Conflict', 'NotFound'), true);

@@ -98,7 +98,7 @@ describe('api/conditions', () => {
     });
   }
 
-  it('says what stood there before', () => {
+  it('returns the previous condition', () => {
     const status = { conditions: [created] };
     const change = setCondition(status, { ...created, status: 'True' }, laterMs);
     assert.deepEqual([change?.before?.status, change?.after.status], ['False', 'True']);

@@ -56,15 +56,15 @@ describe('api/defaults', () => {
     assert.deepEqual(memberSettings({ address: '192.0.2.1:8443' }), want);
   });
 
-  it('tells an empty list of profiles from none', () => {
+  it('distinguishes an empty list of profiles from an absent one', () => {
     assert.deepEqual([instanceProfiles({}), instanceProfiles({ profiles: [] })], [['default'], []]);
   });
 
-  it('runs what does not say otherwise', () => {
+  it('defaults an instance to running', () => {
     assert.deepEqual([wantsRunning({}), wantsRunning({ running: false })], [true, false]);
   });
 
-  it("gives a network's settings around what is set", () => {
+  it("fills in the defaults of a network around the set fields", () => {
     const settings = networkSettings(buildNetwork({ type: 'bridge', ipv4: { nat: false } }));
     assert.deepEqual(settings, {
       bridge: {

@@ -16,7 +16,7 @@ describe('api/host-access', () => {
     ['tank/blueberry', false],
     ['tank', false],
   ] as const) {
-    it(`${isGranted ? 'allows' : 'denies'} the dataset ${dataset} to who has tank/blue`, () => {
+    it(`${isGranted ? 'allows' : 'denies'} the dataset ${dataset} under a grant of tank/blue`, () => {
       const devices: ExpandedInstance['devices'] = new Map([
         ['own', { type: 'unix-char', unixDevice: { source: '/dev/zfs', dataset } }],
       ]);

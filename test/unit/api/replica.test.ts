@@ -22,7 +22,7 @@ describe('api/replica', () => {
     ['leader', 'leader', true, /leader both/],
   ] as const;
   for (const [local, remote, isRestore, want] of runs) {
-    it(`judges a ${isRestore ? 'restore' : 'run'} of ${local ?? 'no mode'} with ${remote ?? 'no mode'}`, () => {
+    it(`evaluates a ${isRestore ? 'restore' : 'run'} of ${local ?? 'no mode'} with ${remote ?? 'no mode'}`, () => {
       assert.match(evaluateModes({ local, remote, isRestore }, 'b') ?? '', want);
     });
   }

@@ -100,7 +100,7 @@ describe('api/report-condition: what waiting clients go by', () => {
     });
   }
 
-  it('asks for another look until it is called stalled', () => {
+  it('requeues an object until it is marked as stalled', () => {
     const early = report([[lost, 3, 0]]);
     const late = report([
       [lost, 3, 0],
@@ -112,7 +112,7 @@ describe('api/report-condition: what waiting clients go by', () => {
     );
   });
 
-  it('leaves the whole status to whoever says Ready', () => {
+  it('leaves observedGeneration to the writer of Ready', () => {
     const status: Reporting = { observedGeneration: 2 };
     reportCondition({ generation: 3 }, status, 'Placed', lost, 0);
     assert.deepEqual(

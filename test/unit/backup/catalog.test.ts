@@ -19,7 +19,7 @@ function buildLabels(letters: string): readonly BackupLabel[] {
   }));
 }
 
-describe('backup: the folder of one', () => {
+describe('backup: the directory of one', () => {
   const id = 'nightly-20260102-030000-0a1b2c';
   for (const [directory, place] of [
     [`/mnt/backups/${id}/`, '/mnt/backups'],
@@ -139,7 +139,7 @@ describe('backup: what it has to hold', () => {
         want,
       ));
 
-  it('is what has been made, without images that a remote has and nobody uses', () => {
+  it('includes every created disk, but no unused image that a remote has', () => {
     const status = { digest: 'sha256:1' };
     const remote = { spec: { source: { remote: 'images', alias: 'debian/13' } }, status };
     const wanted = listWanted({

@@ -4,7 +4,7 @@ import { neverAborted } from '../../support/build-objects.ts';
 import { FakeClock } from '../../support/fake-clock.ts';
 
 describe('backup: a directory that does not answer', () => {
-  it('costs one call, however many runs come, and is used again when it is back', async () => {
+  it('probes a hanging directory only once for many runs, and uses it again when it is back', async () => {
     const [clock, back, asked] = [new FakeClock(), Promise.withResolvers<undefined>(), [] as string[]];
     const probe = createDirectoryProbe(clock, (directory) => {
       asked.push(directory);

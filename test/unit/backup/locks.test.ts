@@ -73,7 +73,7 @@ describe('backup: what a schedule says of itself', () => {
     assert.match(findGap({ lastRun, lockedUntil: at(5), nextRunAt: at(6) }), /before its next run/);
   });
 
-  it('says why it will not run by itself', () => {
+  it('reports why it will not run by itself', () => {
     const spec = { to: '', schedule: '0 0 30 2 *' };
     assert.match(explainUnscheduled({ spec: { to: '' } }) ?? '', /has no schedule/);
     assert.match(explainUnscheduled({ spec: { ...spec, suspend: true } }) ?? '', /suspended/);

@@ -13,7 +13,7 @@ describe('base/in-own-memory', () => {
     assert.equal(own.toString(), 'what is kept');
   });
 
-  it('does not copy what has its memory for itself', () => {
+  it('does not copy a buffer that owns its memory', () => {
     const bytes = new Uint8Array([1, 2, 3]);
     assert.equal(inOwnMemory(bytes).buffer, bytes.buffer);
   });

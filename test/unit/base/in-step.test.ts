@@ -21,11 +21,11 @@ describe('inStep', () => {
     });
   }
 
-  it('takes a tenth second for its step from a minute on', () => {
+  it('rounds waits of a minute or more to ten seconds', () => {
     assert.deepEqual([inStep(at(13_400), 59_000), inStep(at(13_400), 60_000)], [58_600, 56_600]);
   });
 
-  it('may leave short waits as they are meant', () => {
+  it('can leave short waits unrounded', () => {
     assert.deepEqual([inStepIfLong(at(300), 5_000), inStepIfLong(at(300), 30_000)], [5_000, 29_700]);
   });
 });

@@ -5,7 +5,7 @@ import path from 'node:path';
 import { makeDirectory } from '../../../src/base/make-directory.ts';
 
 describe('base/make-directory', () => {
-  it('makes those above it too, and leaves what is there', async () => {
+  it('creates the parents too, and keeps an existing directory', async () => {
     const root = await mkdtemp(path.join(tmpdir(), 'muster-folder-'));
     try {
       const directory = path.join(root, 'a', 'b');
@@ -19,7 +19,7 @@ describe('base/make-directory', () => {
     }
   });
 
-  it('ends where the kernel lets nobody make one', async () => {
+  it('fails where the kernel refuses to create a directory', async () => {
     await assert.rejects(makeDirectory('/proc/muster/data'), { code: 'ENOENT' });
   });
 });

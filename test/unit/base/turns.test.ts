@@ -3,7 +3,7 @@ import { setImmediate } from 'node:timers/promises';
 import { Turns } from '../../../src/base/turns.ts';
 
 describe('base/turns', () => {
-  it('lets nobody in early when one that waits gives up, and goes on after a failure', async () => {
+  it('admits no task early when a waiting one is aborted, and continues after a failure', async () => {
     const turns = new Turns();
     const { signal } = new AbortController();
     const done: string[] = [];

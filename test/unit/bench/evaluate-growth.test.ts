@@ -25,7 +25,7 @@ describe('bench/churn/evaluate-growth', () => {
     },
   ];
   for (const { name, memory, want } of cases) {
-    it(`judges ${name}`, () => {
+    it(`evaluates ${name}`, () => {
       const [inMemory, onDisk] = evaluateGrowth(
         ['n1'],
         memory.map((bytes) => stretch(bytes, 50)),

@@ -66,7 +66,7 @@ describe('cli: planning an adoption', () => {
     ['after the bridge was handed over', [handedOver], true, 'muster-lxdbr0', /10\.5\.0\.1/],
     ['from another host', [bridge], false, 'lxdbr0', /10\.5\.0\.1/],
   ] as const) {
-    it(`puts a card on ${name} ${when}`, () => {
+    it(`puts a NIC on ${name} ${when}`, () => {
       const [web] = plan({ networks, instances: [instance('web', nic)] }, borrows).instances;
       assert.equal(web?.object.spec.devices?.['eth0']?.nic?.network, name);
       assert.match(JSON.stringify(web.needs.find(({ old }) => old.kind === 'network')?.object), spec);
@@ -85,7 +85,7 @@ describe('cli: planning an adoption', () => {
     );
   });
 
-  it('takes together what a chain of volumes joins, and only what is on this host', () => {
+  it('groups instances that a chain of volumes connects, on this host only', () => {
     const planned = plan({
       volumes: ['x', 'y', 'spare'].map((name) => volume(name)),
       instances: [
@@ -113,7 +113,7 @@ describe('cli: planning an adoption', () => {
     assert.deepEqual(chooseGroups(planned, [], server).map(describeGroup), ['a']);
   });
 
-  it('grants one instance what it and its profiles have of the host, and no more', () => {
+  it('grants an instance exactly the host access that it and its profiles had', () => {
     const profiles = [{ name: 'docker', config: { 'security.nesting': 'true' } }];
     const own = {
       ...instance('a', { src: { type: 'disk', source: '/srv/src/', path: '/src' } }),
@@ -158,7 +158,7 @@ describe('cli: planning an adoption', () => {
     ]);
   });
 
-  it('believes a tenant of the old side in nothing that it could not set there', () => {
+  it('trusts no setting that a tenant could not have set in the old daemon', () => {
     const config = {
       'user.muster.kept': JSON.stringify({
         config: { 'security.privileged': 'true', 'linux.kernel_modules': 'dummy' },
@@ -172,7 +172,7 @@ describe('cli: planning an adoption', () => {
     assert.deepEqual(instances.map(planHostAccess), [{ instances: ['default/a'], paths: ['/share'] }]);
   });
 
-  it('believes the marks of a tenant only for its own kind and namespace', async () => {
+  it("trusts a tenant's annotations only for their own kind and namespace", async () => {
     const marked = (name: string, namespace: string, old: string) => ({
       metadata: { name, namespace, annotations: { 'muster.dev/old-name': old } },
     });
@@ -189,7 +189,7 @@ describe('cli: planning an adoption', () => {
     );
   });
 
-  it('knows where the files lie', () => {
+  it('locates the files of each disk', () => {
     const { instances, volumes } = plan({
       name: 'shop',
       volumes: [volume('v')],

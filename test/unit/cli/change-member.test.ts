@@ -26,9 +26,9 @@ async function changeAgainst(otherWrites: number): Promise<readonly unknown[]> {
 }
 
 describe('cli: changing a member', () => {
-  it('decides anew when the member was written meanwhile', async () => {
+  it('retries with fresh state after a write conflict', async () => {
     assert.deepEqual(await changeAgainst(2), ['0', '1', '2']);
   });
 
-  it('gives up when that never ends', () => assert.rejects(changeAgainst(Infinity), /was modified/));
+  it('gives up after repeated conflicts', () => assert.rejects(changeAgainst(Infinity), /was modified/));
 });

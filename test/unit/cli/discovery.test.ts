@@ -27,7 +27,7 @@ describe('cli/discovery', () => {
     }
   });
 
-  it('opens only what was closed with the same passphrase, for the same session and direction', async function () {
+  it('decrypts only messages of the same passphrase, session and direction', async function () {
     // Three keys that are slow to derive, on purpose.
     this.timeout(20_000);
     const seal = await createSeal('lusab babad gutih tugab', 'a');

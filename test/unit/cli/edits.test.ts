@@ -54,7 +54,7 @@ describe('cli: edits of a member', () => {
     });
   }
 
-  it('reads all that there is', () => {
+  it('reads every setting', () => {
     const rack = buildMember('n2', { spec: { config: { 'user.rack': '7' } } });
     assert.deepEqual(readSettings(rack), {
       'scheduler.instance': 'all',
@@ -64,7 +64,7 @@ describe('cli: edits of a member', () => {
     });
   });
 
-  it('reads what holds, defaults included', () => {
+  it('reads the effective settings, including defaults', () => {
     const keys = ['scheduler.instance', 'failure_domain', 'description', 'user.rack'];
     assert.deepEqual(
       keys.map((key) => readSetting(member, key)),
@@ -72,7 +72,7 @@ describe('cli: edits of a member', () => {
     );
   });
 
-  it('reads no setting that there is not', () => {
+  it('refuses an unknown setting', () => {
     assert.throws(() => readSetting(member, 'user'), /a member has no setting "user"/);
   });
 
@@ -141,7 +141,7 @@ describe('cli: key=value', () => {
 describe('cli: settings of the cluster', () => {
   const change = (key: string, value: string | undefined) => clusterChangeFor(new Map([[key, value]]));
 
-  it('become fields', () => {
+  it('translates the keys into fields', () => {
     assert.deepEqual(change('cluster.max_voters', '5'), { maxVoters: 5 });
     assert.deepEqual(change('cluster.join_token_expiry', undefined), { joinTokenExpiry: null });
     assert.throws(

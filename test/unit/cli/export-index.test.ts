@@ -25,7 +25,7 @@ describe('cli/export/export-index', () => {
     assert.throws(() => parseIndex('null'), /has the format/);
   });
 
-  it('takes along what an instance is, and not where it was', () => {
+  it("exports an instance's settings, without its placement", () => {
     const spec = {
       image: 'debian',
       profiles: ['web'],

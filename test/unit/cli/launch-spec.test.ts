@@ -114,7 +114,7 @@ describe('cli: muster launch', () => {
 });
 
 describe('cli: muster config', () => {
-  it('takes keys away, those that are fields as well', () => {
+  it('unsets keys, including those that map to fields', () => {
     const keys = ['limits.memory', 'user.a'].map((key) => [key, undefined] as const);
     assert.deepEqual(configChangeFor(new Map(keys)), {
       resources: { memory: null },
@@ -122,7 +122,7 @@ describe('cli: muster config', () => {
     });
   });
 
-  it('puts how many CPUs and which ones into fields of their own', () => {
+  it('maps a CPU count and a CPU set to separate fields', () => {
     const change = (value: string) =>
       configChangeFor([
         ['limits.cpu', undefined],
@@ -135,7 +135,7 @@ describe('cli: muster config', () => {
     assert.equal(readConfigKey(spec, 'limits.cpu'), '0-3');
   });
 
-  it('reads what the instance itself says', () => {
+  it("reads only the instance's own settings", () => {
     const spec = { image: 'busybox', resources: { memory: '1Gi' }, config: { 'user.a': 'b' } };
     const keys = ['limits.memory', 'limits.cpu', 'user.a', 'user.b', 'security.nesting'];
     assert.deepEqual(

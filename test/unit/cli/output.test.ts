@@ -5,7 +5,7 @@ import { instanceColumns } from '../../../src/cli/instance/shared/instance-colum
 import { formatObjects, type OutputForm } from '../../../src/cli/shared/output.ts';
 
 describe('cli/output', () => {
-  it('shows a member that nobody has heard of yet', () => {
+  it('shows a member without a status', () => {
     const member = {
       apiVersion: 'muster.dev/v1alpha1',
       kind: 'Member',
@@ -52,11 +52,11 @@ describe('cli/output', () => {
     });
   }
 
-  it('knows no other columns', () => {
+  it('refuses unknown columns', () => {
     assert.throws(() => instanceColumns('nS', false), /unknown column "S"; available: e namespace, n name,/);
   });
 
-  it('shows whole objects without the owners of their fields', () => {
+  it('prints whole objects without managedFields', () => {
     const managedFields = [{ manager: 'm' }];
     const network = { apiVersion: 'v1', kind: 'Network', metadata: { name: 'a', managedFields } };
     for (const form of ['json', 'yaml'] as const) {

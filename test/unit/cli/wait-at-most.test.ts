@@ -12,14 +12,14 @@ describe('cli: a wait of adopt', () => {
       clock,
     );
 
-  it('ends, and says what it was for', async () => {
+  it('times out, and names what it waited for', async () => {
     const clock = new FakeClock();
     const ended = assert.rejects(begin(clock, new AbortController().signal), /network lan after 10 minutes/);
     await clock.advance(600_000);
     await ended;
   });
 
-  it('leaves an interruption its own reason', async () => {
+  it('keeps the reason of an interruption', async () => {
     const person = new AbortController();
     const waiting = begin(new FakeClock(), person.signal);
     person.abort(new Error('interrupted'));

@@ -120,7 +120,7 @@ describe('controllers/database-roles', () => {
     assert.deepEqual(log, ['b voter', 'c voter', 'd stand-by']);
   });
 
-  it('believes the leader before it until nobody was heard for the whole threshold', async () => {
+  it("trusts the previous leader's view until the offline threshold has passed", async () => {
     const { log, pass } = start({
       roles: { a: 'voter', b: 'voter', c: 'voter', d: 'stand-by' },
       silence: { b: 0, d: 0 },
@@ -145,7 +145,7 @@ describe('controllers/database-roles', () => {
     assert.deepEqual(log, ['d voter', 'c stand-by']);
   });
 
-  it('notices without asking it that a voter has fallen silent', async () => {
+  it('detects a silent voter without querying the database', async () => {
     const { counts, log, pass, silence } = start({
       roles: { a: 'voter', b: 'voter', c: 'voter', d: 'stand-by' },
       silence: { b: 0, c: 0, d: 0 },
@@ -167,7 +167,7 @@ describe('controllers/database-roles', () => {
     assert.deepEqual(log, ['d voter', 'e voter', 'c spare']);
   });
 
-  it('sees to the vote of a member that stops, and lets it go then', async () => {
+  it('hands over the vote of a stopping member, and then releases it', async () => {
     const { log, pass, departures } = start({
       roles: { a: 'voter', b: 'voter', c: 'voter', d: 'stand-by' },
       silence: { b: 0, c: 0, d: 0 },
@@ -183,7 +183,7 @@ describe('controllers/database-roles', () => {
     assert.deepEqual(log, ['d voter', 'c stand-by']);
   });
 
-  it('lets one of three go at once, with its vote', async () => {
+  it('releases one of three stopping voters at once, which keeps its vote', async () => {
     const { log, pass, departures } = start({
       roles: { a: 'voter', b: 'voter', c: 'voter' },
       silence: { b: 0, c: 0 },
@@ -195,7 +195,7 @@ describe('controllers/database-roles', () => {
     assert.deepEqual(log, []);
   });
 
-  it('gives nothing to a member that has just fallen silent', async () => {
+  it('assigns no role to a member that has just become silent', async () => {
     const { log, pass, departures } = start({
       roles: { a: 'voter', b: 'voter', c: 'voter', d: 'stand-by', e: 'stand-by' },
       silence: { b: 0, c: 0, d: 5_000, e: 0 },

@@ -27,14 +27,14 @@ describe('controllers/own-writes', () => {
     });
   }
 
-  it('knows nothing of an object that is gone', () => {
+  it('forgets a deleted object', () => {
     const writes = createOwnWrites();
     writes.note('a', at('5'));
     writes.forget('a');
     assert.equal(writes.isOutdated('a', at('1')), false);
   });
 
-  it('keeps the objects apart', () => {
+  it('tracks each object separately', () => {
     const writes = createOwnWrites();
     writes.note('a', at('5'));
     assert.equal(writes.isOutdated('b', at('1')), false);

@@ -57,18 +57,18 @@ describe('controllers/run-steps', () => {
     assert.deepEqual(said(), ['A True A "" 01-01 -', 'B False Missing "no pool" 02-02 4']);
   });
 
-  it('hands on when to look again', async () => {
+  it("passes on a step's requeue delay", async () => {
     const { result } = run([step('A', { kind: 'waiting', reason: 'Soon', message: '', recheckMs: 700 })]);
     assert.equal((await result).recheckMs, 700);
   });
 
-  it('moves the transition time only with the status, and reports only news', async () => {
+  it('changes the transition time only with the status, and reports only changes', async () => {
     const { result, said } = run([step('A', { kind: 'settled', message: 'still' })], [old]);
     assert.deepEqual((await result).changed, []);
     assert.deepEqual(said(), ['A True A "still" 01-01 4']);
   });
 
-  it('keeps what a step threw, and says so in its condition', async () => {
+  it('keeps what a step threw, and reports it in its condition', async () => {
     const error = new Error('reading the pool', { cause: new Error('broken') });
     const { result, said } = run([step('A', error), step('B', settled)]);
     assert.equal((await result).error, error);

@@ -40,7 +40,7 @@ describe('controllers: a Transfer', () => {
   const move = { of: web, to: 'rome', mode: 'Move' } as const;
   const held = buildInstance('web', { uid: 'original', spec: { hold: run } });
 
-  it('takes no snapshot for the last one that somebody has made beforehand, who has seen the first', async () => {
+  it('does not use a snapshot that a user has created under the name of the final one', async () => {
     const deeds: string[] = [];
     const early = {
       apiVersion: '',
@@ -184,7 +184,7 @@ describe('controllers: a Transfer', () => {
       await assert.rejects(openSide([withKeys(2_000)]).readProfiles(), /more than 1000 settings/);
     });
 
-    it('refuses a text in place of a map, of which each letter would become an entry', async () => {
+    it('refuses a string in place of a map', async () => {
       for (const part of [
         { spec: 'x' },
         { spec: { config: 'x' } },
@@ -196,7 +196,7 @@ describe('controllers: a Transfer', () => {
       }
     });
 
-    it('refuses many of the largest, and takes many of the usual', async () => {
+    it('refuses many objects of the maximum size, and accepts many ordinary ones', async () => {
       const many = (one: KubernetesObject) => Array<KubernetesObject>(5_000).fill(one);
       await assert.rejects(openSide([withKeys(500), ...many(naming(50))]).readOrigin(), /too many/);
       await openSide([withKeys(50), ...many(naming(3))]).readOrigin();

@@ -282,7 +282,7 @@ describe('controllers: who is woken', () => {
   }
 });
 
-describe('controllers: the users of a profile are counted anew', () => {
+describe('controllers: the users of a profile are counted again', () => {
   const cases = [
     { name: 'at once while they are few', users: 3, change: buildSettled('new'), soon: 1, later: 1 },
     { name: 'a little later when they are many', users: 50, change: buildSettled('new'), soon: 0, later: 1 },

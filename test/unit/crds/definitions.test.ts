@@ -94,7 +94,7 @@ describe('crds', () => {
         assert.deepEqual([columns.map(({ name }) => name), fields.map(({ path }) => path)], [[], []]);
       });
 
-      it('puts nothing into a field that a person owns', () => {
+      it('sets no default in a field that a user owns', () => {
         const nodes = nodesOf(kind.schema).filter(({ node }) => node.default !== undefined);
         // The status is nobody's but ours: an object that nobody has looked at yet says so.
         const filled = nodes.filter(({ path }) => !/^\.status(\.observedGeneration)?$/.test(path));

@@ -291,7 +291,7 @@ describe('crds: values', () => {
     }
   }
 
-  it('says of what is known but not served what is', () => {
+  it('lists the supported values for one that is known but unsupported', () => {
     const pool = readDefinitions().find(({ kind }) => kind.kind === 'StoragePool');
     assert.ok(pool !== undefined);
     const causes = compileKindSchema(pool.kind).validate({

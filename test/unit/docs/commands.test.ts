@@ -47,7 +47,7 @@ describe('docs: the commands of a page', () => {
     });
   }
 
-  it('runs of sentences and tables elsewhere only what can be typed', () => {
+  it('runs only complete commands from the sentences and tables of other pages', () => {
     const { steps, named } = parse(
       [
         '`muster cluster remove --force`, `kubectl apply`, `muster stop NAME`, `muster stop a`',
@@ -99,7 +99,7 @@ describe('docs: the commands of a page', () => {
     await runPage(parse(lines), terminal).finally(() => rm(directory, { recursive: true }));
   }
 
-  it('keeps files, variables and the folder from one command to the next', () =>
+  it('keeps files, variables and the directory from one command to the next', () =>
     run([
       ...['<!-- file: a.yaml -->', '', ...block('yaml', 'a: $b')],
       ...block('sh', 'mkdir d', 'cd d', 'word=$(cat ../a.yaml)', `test "$word" = 'a: $b'`),
@@ -116,7 +116,7 @@ describe('docs: the commands of a page', () => {
       ),
     ));
 
-  it('fails at a place that is not there', () =>
+  it('fails for an unknown host name in a comment', () =>
     assert.rejects(run(block('sh', 'true # in rome')), /there is no place "rome"/));
 
   it('names the file and line of a command that fails, also within a pipe', () =>
@@ -125,6 +125,6 @@ describe('docs: the commands of a page', () => {
       /page\.md:3: ls .*\nexited with code 2:\nls: /,
     ));
 
-  it('fails when a command ends that should go on', () =>
+  it('fails when a command ends that should continue', () =>
     assert.rejects(run(block('sh', 'true # until Ctrl-C')), /exited with code 0 before Ctrl-C/));
 });

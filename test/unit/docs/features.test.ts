@@ -61,7 +61,7 @@ describe('docs: the table of features', () => {
     assert.deepEqual(unchecked, []);
   });
 
-  it('quotes tests that are there', () => {
+  it('cites only existing tests', () => {
     assert.deepEqual(
       rows.flatMap(({ tests }) => tests).filter((test) => !isQuoted(test)),
       [],

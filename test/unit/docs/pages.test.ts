@@ -16,7 +16,7 @@ describe('docs: what pages tell a reader to type', function () {
   // test/long/pages.test.ts runs the steps of this same list, and making it fails at a block that would be passed over.
   const pages = listPages();
 
-  it('is run, but for these few', () => {
+  it('runs every page except the listed ones', () => {
     const counts = pages.flatMap(({ file, excused }) =>
       excused.length === 0 ? [] : `${file}: ${excused.length}`,
     );
@@ -56,7 +56,7 @@ describe('docs: what pages tell a reader to type', function () {
     ['a=$(muster list --colour) | sudo musterd run -x', ['"list" has no "--colour"', '"run" has no "-x"']],
     ['muster --cluster b exec web -n blue -- ls -l # or --other', []],
   ] as const)
-    it(`is judged so: ${line}`, () => assert.deepEqual(checkGrammar(line), want));
+    it(`classifies the line: ${line}`, () => assert.deepEqual(checkGrammar(line), want));
 
   it('has manifests that fit the schemas of their kinds', () => {
     const ajv = new Ajv({ strict: false, logger: false });

@@ -40,7 +40,7 @@ describe('documents/read-text', () => {
     assert(chunks < 8);
   });
 
-  it('says why a file cannot be read', async () => {
+  it('reports why a file cannot be read', async () => {
     await assert.rejects(readTextFile('/none/a'), {
       message: '/none/a: cannot read it: no such file or directory',
     });

@@ -14,7 +14,7 @@ describe('hostagent/id-map', () => {
     );
   });
 
-  it('lets two share when all are taken, and all where the range is small', () => {
+  it("shares an ID range if all are taken, or if the host's range is small", () => {
     const taken = new Set([1, 2, 3].map((part) => all.base + part * each));
     assert(taken.has(chooseIds(all, 'd', taken).base));
     const small = { base: 100_000, count: each };
@@ -30,7 +30,7 @@ describe('hostagent/id-map', () => {
     assert.throws(() => chooseManyIds(range, 4 * each, taken), /no 262144 consecutive IDs are free/);
   });
 
-  it('knows them again by the owner of the folder', () => {
+  it("recovers a volume's ID range from the owner of its directory", () => {
     const own = chooseIds(all, 'a', new Set());
     for (const owner of [own.base, own.base + 5]) assert.deepEqual(idsOfOwner(all, owner), own);
     for (const owner of [all.base, 0, all.base + 4 * each]) {

@@ -42,7 +42,7 @@ function open(maxAtOnce = 2) {
 }
 
 describe('hostagent/jobs', () => {
-  it('begins a job once, says how far it is, and tells its end', async () => {
+  it('starts a job once, and reports its progress and its end', async () => {
     const { begun, end, ensure, woken } = open();
     assert.equal(ensure('a'), 'making');
     await settle();
@@ -51,7 +51,7 @@ describe('hostagent/jobs', () => {
     assert.deepEqual([begun, woken], [['a'], ['making a']]);
   });
 
-  it('throws once what a job threw, and begins anew after that', async () => {
+  it('throws once what a job threw, and begins again after that', async () => {
     const { begun, end, ensure } = open();
     ensure('a');
     await settle();
@@ -82,7 +82,7 @@ describe('hostagent/jobs', () => {
     assert.deepEqual(begun, ['a', 'b', 'c']);
   });
 
-  it('finds only what is being done, and throws what that threw', async () => {
+  it('finds only running jobs, and rethrows their errors', async () => {
     const { end, ensure, jobs } = open();
     const find = (doing: string): string | undefined => jobs.find({ on: 'a', doing });
     ensure('a');
@@ -104,7 +104,7 @@ describe('hostagent/jobs', () => {
     assert.deepEqual([begun, ensure('c')], [['a', 'c'], 'making: half']);
   });
 
-  it('gives up everything at the end', async () => {
+  it('aborts all jobs when it stops', async () => {
     const { ensure, jobs, stop } = open(1);
     for (const on of ['a', 'b']) ensure(on);
     await settle();

@@ -112,7 +112,7 @@ describe('hostagent/member-part-agent', () => {
     ]);
   });
 
-  it('tells a failure and throws it on, so that it is tried again', async () => {
+  it('reports a failure, and rethrows it for a retry', async () => {
     const world = build(buildPool(), { failure: new Error('disk is read-only') });
     await assert.rejects(world.run(), /read-only/);
     const pool = await world.clusterApi.get(storagePools, name);
@@ -121,14 +121,14 @@ describe('hostagent/member-part-agent', () => {
     ]);
   });
 
-  it('says nothing of a write that came too late', async () => {
+  it('does not report a write conflict', async () => {
     const world = build(buildPool(), { failure: apiError('Conflict', 'the object has been modified') });
     await world.run();
     const pool = await world.clusterApi.get(storagePools, name);
     assert.equal(pool?.status?.members, undefined);
   });
 
-  it('says nothing of its part when it is the API that fails', async () => {
+  it('does not mark its part as failed for an API error', async () => {
     const world = build(buildPool(), { failure: apiError('ServiceUnavailable', 'no quorum') });
     await assert.rejects(world.run(), /no quorum/);
     const pool = await world.clusterApi.get(storagePools, name);
@@ -163,7 +163,7 @@ describe('hostagent/member-part-agent', () => {
     assert.deepEqual([part?.state, world.tornDown], ['Deleting', []]);
   });
 
-  it('removes what an object that is gone left', async () => {
+  it('removes the leftovers of a deleted object', async () => {
     const world = build(undefined, { held: { uid: 'p1' } });
     await world.run();
     assert.deepEqual([world.tornDown, world.held.size], [['default p1'], 0]);
@@ -175,7 +175,7 @@ describe('hostagent/member-part-agent', () => {
     assert.deepEqual(world.tornDown, ['default p0']);
   });
 
-  it('says why it cannot take the place of an earlier object of the same name', async () => {
+  it('reports why it cannot take the place of an earlier object of the same name', async () => {
     const world = build(buildPool(), { held: { uid: 'p0' }, isHolding: true });
     await assert.rejects(world.run(), /an earlier one/);
     const [part] = (await world.clusterApi.get(storagePools, name))?.status?.members ?? [];
@@ -187,7 +187,7 @@ describe('hostagent/member-part-agent', () => {
     assert.deepEqual([...world.held], [['default', { uid: 'p0' }]]);
   });
 
-  it('lets an object go whose place an earlier one has kept', async () => {
+  it('lets an object be deleted that was blocked by an earlier one of its name', async () => {
     const world = build(buildPool({ metadata, status: { members, conditions: [unused] } }), {
       held: { uid: 'p0' },
       isHolding: true,
@@ -243,7 +243,7 @@ describe('hostagent/member-part-agent: what concerns a member', () => {
     { name: 'nothing but a revision', metadata: { resourceVersion: '6' }, want: false },
   ];
   for (const { name, status = {}, metadata = {}, want, wantInstances = want } of cases) {
-    it(`${want ? 'looks at' : 'passes over'} ${name}, and its instances ${wantInstances ? 'too' : 'do not'}`, () => {
+    it(`${want ? 'reconciles' : 'skips'} ${name}, and ${wantInstances ? 'also' : 'not'} its instances`, () => {
       const after = {
         ...before,
         metadata: { ...before.metadata, ...metadata },

@@ -62,7 +62,7 @@ describe("LXD's API: recorded output", () => {
     assert.equal(run('b', line), undefined);
   });
 
-  it('says when one stream is too large', () => {
+  it('reports when one stream is too large', () => {
     assert.match(open().run('a', Buffer.alloc(full.length + 1)) ?? '', /too large/);
   });
 });

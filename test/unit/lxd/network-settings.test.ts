@@ -22,7 +22,7 @@ describe('lxd/network-settings', () => {
     });
   }
 
-  it('takes a time with a unit, and no value for the default', () => {
+  it('accepts a duration with a unit, and an empty value for the default', () => {
     const values = new Map(Object.entries({ 'ipv4.dhcp.expiry': '2h', peers: '' }));
     const { ipv4, peers } = withSettings({ type: 'bridge', peers: ['red'] }, values, undefined);
     assert.deepEqual([ipv4?.dhcpExpirySeconds, peers], [7_200, undefined]);

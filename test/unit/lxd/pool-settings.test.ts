@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { readPoolSettings } from '../../../src/lxd/pool-settings.ts';
 
 describe('lxd/pool-settings', () => {
-  it('makes fields of LXD’s keys', () => {
+  it("translates LXD's keys into fields", () => {
     assert.deepEqual(
       readPoolSettings({
         'lvm.use_thinpool': 'true',

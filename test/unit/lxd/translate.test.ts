@@ -19,13 +19,13 @@ describe('cli: the objects of LXD', () => {
     it(`names the ${kind} ${name}`, () => assert.match(mapName(kind, name), mapped));
   }
 
-  it('lets no two names become one, and changes none that is allowed', () => {
+  it('maps no two names to one, and keeps valid names', () => {
     const mapped = mapNames('instance', ['Web', 'web', 'WEB']);
     assert.equal(mapped.get('web'), 'web');
     assert.equal(new Set(mapped.values()).size, 3);
   });
 
-  it('keeps what is served of an instance, and names the rest', () => {
+  it('keeps the supported settings of an instance, and names the rest', () => {
     const config = {
       'limits.cpu': '2',
       'limits.memory': '150%',
@@ -79,7 +79,7 @@ describe('cli: the objects of LXD', () => {
       assert.deepEqual(translateDevices({ d: device }, plainNaming), { spec: { d }, left }));
   }
 
-  it('lets no more pass an ACL than before', () => {
+  it('translates an ACL without allowing more traffic', () => {
     const ingress = [
       { action: 'allow', protocol: 'tcp', destination_port: '80,90-99', source: '10.0.0.1' },
       { action: 'allow', source: 'other-acl' },
@@ -104,7 +104,7 @@ describe('cli: the objects of LXD', () => {
     );
   });
 
-  it('says what LXD leaves unsaid of a bridge', () => {
+  it("makes LXD's implicit bridge defaults explicit", () => {
     const bridge = {
       name: 'b',
       type: 'bridge',

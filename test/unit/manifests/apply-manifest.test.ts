@@ -70,14 +70,14 @@ describe('manifests/apply-manifest', () => {
     });
   });
 
-  it('takes back by force what a person has changed', async () => {
+  it('takes back by force what a user has changed', async () => {
     const clusterApi = new OneObjectApi();
     clusterApi.owned = ['.data.x'];
     await apply(clusterApi, target({ x: '1' }), signal);
     assert.deepEqual(clusterApi.stored?.data, { x: '1' });
   });
 
-  it('sows a seed once, and again only as another text', async () => {
+  it('applies a seed manifest once, and again only if its text changes', async () => {
     const clusterApi = new OneObjectApi();
     await apply(clusterApi, target({ x: '1' }, { policy: 'seed' }), signal);
     const again = await apply(clusterApi, target({ x: '1' }, { policy: 'seed' }), signal);
@@ -85,7 +85,7 @@ describe('manifests/apply-manifest', () => {
     assert.deepEqual([again, other, clusterApi.applies], ['unchanged', 'changed', 2]);
   });
 
-  it('leaves to a person the fields of a seed that he has changed', async () => {
+  it("keeps a user's changes to the fields of a seed manifest", async () => {
     const clusterApi = new OneObjectApi();
     await apply(clusterApi, target({ x: '1', 'a.b': '1' }, { policy: 'seed' }), signal);
     clusterApi.owned = ['.data.a.b'];
@@ -93,7 +93,7 @@ describe('manifests/apply-manifest', () => {
     assert.deepEqual(clusterApi.stored?.data, { x: '2' });
   });
 
-  it('does not make again what a person has deleted, where the file is only a seed', async () => {
+  it('does not make again what a user has deleted, where the file is only a seed', async () => {
     const clusterApi = new OneObjectApi();
     const seed = target({ x: '1' }, { policy: 'seed', isKnown: true });
     assert.equal(await apply(clusterApi, seed, signal), 'deleted-by-user');

@@ -104,7 +104,7 @@ describe('manifests/git', () => {
       assert.deepEqual(objects[0]?.object.metadata, { name: 'a', namespace: 'blue', ...marks });
     });
 
-    it('lets no definition in it say where a known kind lives, nor a malformed one do harm', async () => {
+    it('lets no CRD in the repository redirect a known kind, and tolerates a malformed one', async () => {
       const lie = {
         group: 'muster.dev',
         names: { kind: 'Profile', plural: 'members' },
@@ -119,7 +119,7 @@ describe('manifests/git', () => {
       }
     });
 
-    it('believes no definition whose names are none: they go into paths, and into a key for each version', async () => {
+    it('ignores a CRD with invalid names', async () => {
       const [names, versions] = [{ kind: 'Thing', plural: 'things' }, [{ name: 'v1', served: true }]];
       const count = async (group: string, more: object = {}) =>
         (
@@ -133,7 +133,7 @@ describe('manifests/git', () => {
       assert.equal(await count('example.org', { names: { ...names, plural: '../../../api/v1/secrets' } }), 1);
     });
 
-    it('refuses a text in place of labels or data, of which each letter would become one', async () => {
+    it('refuses a string in place of labels or data', async () => {
       const objects = [build('ConfigMap', { labels: 'abc' }), build('ConfigMap', { annotations: 'abc' })];
       for (const object of objects)
         assert.match((await plan([object])).problems[0]?.problem ?? '', /must be mappings/);
@@ -203,7 +203,7 @@ describe('manifests/git', () => {
       );
     };
 
-    it('takes what people write', () => {
+    it('accepts the usual URLs and refs', () => {
       const urls = ['ssh://git@a.example:2222/~ann/b.git', 'http://[fd00::1]/a%20b'];
       const specs = [
         ...urls.map((url) => ({ url })),
@@ -216,7 +216,7 @@ describe('manifests/git', () => {
       );
     });
 
-    it('refuses options, other transports, passwords and ways out', () => {
+    it('refuses options, other transports, passwords and path traversal', () => {
       const urls = [
         'file:///etc',
         'ext::id',

@@ -30,7 +30,7 @@ describe('manifests', () => {
     });
   }
 
-  it('names only what is there', () => {
+  it('refers only to existing objects', () => {
     const names = new Set([...standard, ...demo].map(({ object }) => titleOf(object)));
     const wanted = objectsOf<Instance>(demo, 'Instance').flatMap(referencesOf);
     assert.deepEqual(

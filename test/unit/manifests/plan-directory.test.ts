@@ -49,7 +49,7 @@ describe('daemon/manifests/plan-directory', () => {
     assert.deepEqual(plan({ 'b.yaml': manifest('Image', 'm') }, before).prune, []);
   });
 
-  it('leaves alone what a broken file held, and goes on with the rest', () => {
+  it('leaves alone what a broken file held, and continues with the rest', () => {
     const before = { 'a.yaml': [ref('Image', 'm')], 'b.yaml': [ref('Image', 'old')] };
     assert.deepEqual(plan({ 'a.yaml': '\tbroken', 'b.yaml': manifest('Image', 'new') }, before), {
       apply: ['Image new'],

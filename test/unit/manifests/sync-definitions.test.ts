@@ -64,7 +64,7 @@ describe('createCrdSync', () => {
     assert.equal(state.applied, 2);
   });
 
-  it('puts back what somebody has changed', async () => {
+  it('puts back what a user has changed', async () => {
     const { state, clusterApi } = buildApi();
     await createCrdSync({ clusterApi, logger: silentLogger, featureLevel: 1 })([define('a thing')], never);
     state.stored = state.stored.map((stored) => ({

@@ -43,7 +43,7 @@ describe('manifests: a seed', () => {
     });
   }
 
-  it('does not come back when a person has deleted it', async () => {
+  it('does not come back when a user has deleted it', async () => {
     await sync();
     assert(stored.delete('seed'));
     await sync();

@@ -225,7 +225,7 @@ describe('operations/plan-operation', () => {
       assert.equal(end(undefined, buildCopy(1, 'Ready')), 'Succeeded');
     });
 
-    it('keeps it once somebody has changed it, even if it does not start', () => {
+    it('keeps it once a user has changed it, even if it does not start', () => {
       assert.equal(end(build(), buildCopy(1, 'Stalled')), 'Failed');
       assert.equal(end(build(), buildCopy(2, 'Stalled')), 'Succeeded');
     });

@@ -11,7 +11,7 @@ describe('reconcilers/departed-parts', () => {
     assert.deepEqual(draft.status.members, [{ name: 'n1' }, { name: 'n3' }]);
   });
 
-  it('changes nothing where everybody is there', async () => {
+  it('changes nothing if no member has left', async () => {
     const members = [{ name: 'n1' }];
     const draft = { status: { members } };
     await departedParts.run(draft, deps, signal);

@@ -12,13 +12,13 @@ describe('restore: a disk that its member fails to unpack', () => {
     return failures;
   }
 
-  it('is given up at the third failure, with its reason', () =>
+  it('fails with its reason at the third failure', () =>
     assert.rejects(
       follow('Retrying', 'Unpacking', 'Retrying', 'Unpacking', 'Retrying'),
       /File name too long/,
     ));
 
-  it('is waited for after one, however often that is seen', async () => {
+  it('keeps waiting after one failure, however often it is observed', async () => {
     assert.equal(await follow('Unpacking', 'Retrying', 'Retrying', 'Retrying', 'Unpacking'), 1);
   });
 });

@@ -92,7 +92,7 @@ describe('runtime/create-informer', () => {
     assert.deepEqual([informer.get('n/a')?.metadata.resourceVersion, informer.list().length], ['4', 2]);
   });
 
-  it('does not keep who owns which field', async () => {
+  it('drops managedFields', async () => {
     const owned = build('a@3');
     owned.metadata.managedFields = [{ manager: 'm' }];
     const { clock, informer } = start([
@@ -104,13 +104,13 @@ describe('runtime/create-informer', () => {
     assert.deepEqual(informer.get('n/a'), build('a@3'));
   });
 
-  it('watches on from the last bookmark when the stream ends', async () => {
+  it('resumes from the last bookmark when the stream ends', async () => {
     const { clock, log } = start([{ list: [] }, { watch: [{ type: 'BOOKMARK', resourceVersion: '17' }] }]);
     await settle(clock, 250);
     assert.deepEqual(log, ['list 0', 'watch 1', 'watch 17']);
   });
 
-  it('lists anew when history is gone, and tells only what differs', async () => {
+  it('lists again when history is gone, and tells only what differs', async () => {
     const { clock, log, news } = start([
       { list: ['a@1', 'b@1'] },
       { watch: [apiError('Expired', 'too old')] },
@@ -138,7 +138,7 @@ describe('runtime/create-informer', () => {
     assert.deepEqual([log.slice(3), informer.list().length], [['watch 1', 'watch 1'], 1]);
   });
 
-  it('asks promptly for a kind that a new cluster is about to define, but not for ever', async () => {
+  it('asks promptly for a kind that a new cluster is about to define, but not forever', async () => {
     const missing = { list: apiError('NotFound', 'no such kind') };
     const { clock, log, stop } = start(Array.from({ length: 40 }, () => missing));
     for (let step = 0; step < 20; step += 1) await settle(clock, 250);
@@ -148,7 +148,7 @@ describe('runtime/create-informer', () => {
     stop.abort();
   });
 
-  it('lists anew after a long time, and stops with its signal', async () => {
+  it('lists again after a long time, and stops with its signal', async () => {
     const { clock, log, stop } = start([{ list: [] }, { watch: [], stay: true }, { list: [], version: '5' }]);
     await settle(clock, 10 * 60_000);
     await settle(clock, 1_000);

@@ -31,7 +31,7 @@ async function isOver(wait: Promise<void>): Promise<boolean> {
 }
 
 describe('followChanges', () => {
-  it('waits for the time when nothing changes', async () => {
+  it('waits for the timeout if nothing changes', async () => {
     const clock = new FakeClock();
     const wait = followChanges([buildSource().source], clock).wait(1_000, never);
     await clock.advance(999);
@@ -40,7 +40,7 @@ describe('followChanges', () => {
     assert.equal(await isOver(wait), true);
   });
 
-  it('ends a wait with a change of any source, and the next one no more', async () => {
+  it('ends one wait, and not the next, when any source changes', async () => {
     const [first, second] = [buildSource(), buildSource()];
     const changes = followChanges([first.source, second.source], new FakeClock());
     const wait = changes.wait(1_000, never);
@@ -65,7 +65,7 @@ describe('followChanges', () => {
     assert.equal(await isOver(wait), true);
   });
 
-  it('lets go of its sources', () => {
+  it('unsubscribes from its sources', () => {
     const { source, listeners } = buildSource();
     followChanges([source], new FakeClock())[Symbol.dispose]();
     assert.equal(listeners.size, 0);

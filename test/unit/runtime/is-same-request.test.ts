@@ -27,7 +27,7 @@ const rows: readonly { name: string; after: object; isSame: boolean }[] = [
 
 describe('runtime/is-same-request', () => {
   for (const { name, after, isSame } of rows) {
-    it(`takes ${name} for ${isSame ? 'no change' : 'a change'}`, () => {
+    it(`treats ${name} as ${isSame ? 'no change' : 'a change'}`, () => {
       assert.equal(isSameRequest(before, after as KubernetesObject), isSame);
     });
   }

@@ -91,7 +91,7 @@ describe('runtime/key-stream', () => {
     assert.equal(looks.length, 2);
   });
 
-  it('repeats and merges', async () => {
+  it('emits periodic keys, and merges key streams', async () => {
     const clock = new FakeClock();
     const { informer } = buildInformer('a');
     const { keys, stop } = collect(

@@ -73,7 +73,7 @@ describe('runtime/leader-run', () => {
     await done;
   });
 
-  it('starts a run again that failed while its term goes on', async () => {
+  it('starts a run again that failed while its term continues', async () => {
     const log: number[] = [];
     const { clock, lead, stop, done } = start((term) => {
       log.push(term);
@@ -88,7 +88,7 @@ describe('runtime/leader-run', () => {
     await done;
   });
 
-  it('starts a run soon that has worked for long, however often it failed before', async () => {
+  it('resets the backoff of a run that has worked for long', async () => {
     const often = 10;
     const lifeMs = 3_600_000;
     let runs = 0;

@@ -58,7 +58,7 @@ describe('runtime/what-changed', () => {
     },
   ];
   for (const { name, want, ...versions } of cases) {
-    it(`tells whom ${name} concerns`, () => {
+    it(`finds the objects that ${name} affects`, () => {
       const change = { key: 'fast', ...versions };
       assert.deepEqual({ spec: isOtherSpec(change), news: isNewsToUsers(change) }, want);
     });

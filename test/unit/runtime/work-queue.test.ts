@@ -135,7 +135,7 @@ describe('runtime/work-queue', () => {
     assert.deepEqual([queue.counts.failed, queue.counts.conflicts, queue.counts.delayed], [0, 1, 1]);
   });
 
-  it('looks again after the time that the handler asked for', async () => {
+  it('requeues after the delay that the handler returned', async () => {
     const { clock, queue, seen } = start(() => Promise.resolve({ recheckMs: 500 }));
     queue.add('a');
     await advance(clock, 1_000);
@@ -154,7 +154,7 @@ describe('runtime/work-queue', () => {
     assert.deepEqual(seen, ['a@200', 'b@250']);
   });
 
-  it('tells a handler by its signal that the time is over', async () => {
+  it("aborts a handler's signal at the deadline", async () => {
     const clock = new FakeClock();
     const reasons: string[] = [];
     const queue = createWorkQueue({

@@ -17,7 +17,7 @@ export async function tryThrice() {
 }`;
 
 describe('scripts/bundle-options', () => {
-  it('keeps what the sources mean: a failure does not outlive its turn of a loop', async () => {
+  it('does not carry an error over to the next iteration of a loop in bundled code', async () => {
     const { outputFiles } = await build({
       ...bundleOptions,
       stdin: { contents: patient },

@@ -14,13 +14,13 @@ describe('subresources/session-slots', () => {
     }
   }
 
-  it('leaves room to others, however many sessions a namespace wants', () => {
+  it('keeps slots for other namespaces, however many sessions one opens', () => {
     const capacity = new SessionSlots();
     assert.equal(fill(capacity, 'blue').length, maxSessions / 2);
     assert.equal(fill(capacity, 'red').length, maxSessions / 4);
   });
 
-  it('has the room of those that are over', () => {
+  it('frees the slots of ended sessions', () => {
     const capacity = new SessionSlots();
     for (const leave of fill(capacity, 'blue')) leave();
     assert.equal(fill(capacity, 'red').length, maxSessions / 2);

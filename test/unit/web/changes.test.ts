@@ -30,7 +30,7 @@ function build(spec: object): KubernetesObject & { spec: object } {
 }
 
 describe('web/model/changes', () => {
-  it('lead from any object to any other: as they are, taken apart, as a merge patch, and back', () => {
+  it('turn any object into any other: directly, split, as a merge patch, and in reverse', () => {
     fc.assert(
       fc.property(tree, tree, (before, after) => {
         const changes = listChanges(before, after);
@@ -47,7 +47,7 @@ describe('web/model/changes', () => {
     assert.deepEqual(Object.keys(Object.prototype), []);
   });
 
-  it('are overtaken only by a third value in their own field', () => {
+  it('conflict only with a third value in their own field', () => {
     const changes = listChanges({ a: 1, b: 1, c: 1 }, { a: 2, b: 2, c: 2 });
     assert.deepEqual(findOvertaken({ a: 1, b: 2, c: 3, d: 4 }, changes), [
       { path: ['c'], before: 1, after: 2 },
@@ -82,7 +82,7 @@ describe('web/model/draft', () => {
     assert.deepEqual(applyChanges(stored, writes).metadata.annotations, kept);
   });
 
-  it('keeps what is typed while a save is on its way, over what the API has made of that', () => {
+  it('keeps edits made during a save, on top of the saved object', () => {
     const draft = { ...beginDraft(build({ a: 1 })), edited: build({ a: 2, b: 1 }) };
     const saved = afterSaving(draft, build({ a: 2 }), build({ a: 2, defaulted: 1 }));
     assert.deepEqual(listWrites(saved), [{ path: ['spec', 'b'], before: undefined, after: 1 }]);

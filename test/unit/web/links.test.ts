@@ -26,7 +26,7 @@ describe('web/model/links', () => {
     );
   });
 
-  it('takes a broken address for a page that is not there', () => {
+  it('treats a malformed URL as a missing page', () => {
     assert.deepEqual(read('/ui/%zz'), { kind: 'page', name: '%zz' });
   });
 });

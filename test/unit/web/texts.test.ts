@@ -8,7 +8,7 @@ import { formatCommand, spellOut } from '../../../web/model/words.ts';
 import { findLine, listLinePaths } from '../../../web/model/yaml-place.ts';
 
 describe('web/model/visible-text', () => {
-  it('shows what would be obeyed, cuts what is too long, and leaves its own result alone', () => {
+  it('escapes control characters and truncates long text, idempotently', () => {
     assert.equal(toVisibleText('a\u001b[2J\u202e\n\tä'), 'a\\u001b[2J\\u202e\n\tä');
     const long = toVisibleText('\0'.repeat(1_000_000));
     assert.deepEqual([long.length, toVisibleText(long)], [10_000, long]);
@@ -31,7 +31,7 @@ describe('web/model/words', () => {
 });
 
 describe('web/model/schema', () => {
-  it('makes the least that a schema requires', () => {
+  it('builds the minimal object that a schema requires', () => {
     const properties = { type: { enum: ['a', 'b'] }, size: { type: 'integer' }, note: { type: 'string' } };
     assert.deepEqual(buildBlank({ type: 'object', required: ['type', 'size'], properties }), {
       type: 'a',
@@ -62,7 +62,7 @@ describe('web/model/yaml-place', () => {
   for (const [field, want] of Object.entries(cases))
     it(`finds ${field}`, () => assert.equal(findLine(listLinePaths(lines), parseFieldPath(field)), want));
 
-  it('knows what an empty line would belong to', () => {
+  it('finds the field to which an empty line belongs', () => {
     assert.deepEqual(listLinePaths(lines).at(-1), ['spec', 'labels']);
   });
 });

@@ -27,7 +27,7 @@ describe('api/policy/compile-policy', () => {
     0,
   );
 
-  it('knows a card that reserves an IPv6 address also by the one that it makes for itself', () => {
+  it('matches a NIC with a reserved IPv6 address also by its SLAAC address', () => {
     const hwaddr = '00:16:3e:00:00:07';
     const port: NetworkPort = {
       apiVersion: '',
@@ -53,7 +53,7 @@ describe('api/policy/compile-policy', () => {
     ]);
   });
 
-  it('knows cheaply which cards are guarded', () => {
+  it('finds the NICs with ACLs without compiling the rules', () => {
     for (const sources of aclScenes.map(castSources)) {
       const grouped = compilePolicy(sources).groups.flatMap(({ nics }) => nics);
       const guarded = sources.nics.filter((nic) => isGuarded(nic, sources)).map(({ id }) => id);
@@ -61,7 +61,7 @@ describe('api/policy/compile-policy', () => {
     }
   });
 
-  it('says what is missing, and takes a set with a wrong entry for missing', () => {
+  it('reports missing references, and treats an address set with an invalid entry as missing', () => {
     const acls = [
       buildAcl('shop/a', { ingress: { rules: [{ action: 'Drop', from: [{ addressSet: 'bad' }] }] } }),
     ];
@@ -73,7 +73,7 @@ describe('api/policy/compile-policy', () => {
     ]);
   });
 
-  it('closes a card that has more rules than a member should load', () => {
+  it('blocks a NIC that has more rules than a member may load', () => {
     const ports = Array.from({ length: 20 }, (_, index) => ({ port: index + 1 }));
     const rules = Array.from({ length: 51 }, () => ({ action: 'Allow' as const, ports }));
     const sources = castSources({ acls: [buildAcl('ops/a', { instanceSelector: {}, egress: { rules } })] });
@@ -102,7 +102,7 @@ describe('api/policy/compile-policy', () => {
       assert.match(compiled.problems.join(), /^the ACLs of namespace other exceed[^,]*,[^,]*$/);
     }).timeout(60_000);
 
-    it('does not multiply its rules by its cards', () => {
+    it('does not multiply its rules by its NICs', () => {
       const rules = times(50, () => ({
         action: 'Allow' as const,
         ports: times(20, (port) => ({ port: port + 1 })),
@@ -124,7 +124,7 @@ describe('api/policy/compile-policy', () => {
     });
   });
 
-  it('makes one list of two tiers', () => {
+  it('merges two tiers of rules into one list', () => {
     const rule = (action: 'Allow' | 'Drop', origin: string) => ({
       action,
       origin,
@@ -150,7 +150,7 @@ describe('api/policy/compile-policy', () => {
     [['fe80::1%x', '10.0.0.0/33', '1.2.3', '1.2.3.4 }', ''], [], []],
   ];
   for (const [texts, except, want] of subnets) {
-    it(`spells ${texts.join(' ')} without ${except.join(' ') || 'nothing'} anew`, () => {
+    it(`spells ${texts.join(' ')} without ${except.join(' ') || 'nothing'} again`, () => {
       assert.deepEqual(mergeSubnets(texts, except), want);
     });
   }

@@ -256,7 +256,7 @@ describe('api/trace/trace-packet', () => {
     });
   }
 
-  it('finds the cards of instances that are placed, also in their profiles', () => {
+  it('finds the NICs of instances that are placed, also in their profiles', () => {
     const profile = buildProfile('default', {
       spec: { devices: { eth0: { type: 'nic', nic: { network: 'lan', acls: ['a'] } } } },
     });

@@ -24,7 +24,7 @@ describe('apiserver/audit/audit-policy', () => {
     { request: 'POST /api/v1/namespaces/a/serviceaccounts/b/token', want: 'Metadata' },
   ];
   for (const { request, want } of byDefault) {
-    it(`writes ${want} of ${request} by default`, () => {
+    it(`audits ${request} at the level ${want} by default`, () => {
       assert.equal(levelOf(defaultAuditPolicy, request), want);
     });
   }
@@ -85,7 +85,7 @@ describe('apiserver/audit/audit-policy', () => {
     },
   ];
   for (const { text, says } of bad) {
-    it(`says what is wrong with ${JSON.stringify(text.slice(-40))}`, () => {
+    it(`reports what is wrong with ${JSON.stringify(text.slice(-40))}`, () => {
       assert.throws(() => parseAuditPolicy(text, 'p.yaml'), says);
     });
   }

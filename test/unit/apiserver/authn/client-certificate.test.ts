@@ -36,7 +36,7 @@ describe('apiserver/authn/client-certificate: two authorities', () => {
     });
   }
 
-  it('takes what either has signed, and ends a connection whose authority has ceased to count', async () => {
+  it('accepts certificates of either CA, and closes a connection whose CA is no longer trusted', async () => {
     const whoIs = authenticate();
     const [old, young] = [
       await former.issueClient('ada', ['staff']),
@@ -69,7 +69,7 @@ describe('apiserver/authn/client-certificate: two authorities', () => {
     }
   });
 
-  it('takes nobody by a key where keys of members are not known', async () => {
+  it('authenticates no client by its key if member keys are unknown', async () => {
     const n1 = await next.issueMember('n1');
     assert.throws(() => authenticate()(connectionWith(n1)), /Unauthorized/);
   });

@@ -10,7 +10,7 @@ import { FakeClock } from '../../../support/fake-clock.ts';
 const account = { namespace: 'default', name: 'bot', uid: 'u1' };
 
 describe('apiserver/authn/service-account-tokens', () => {
-  it('takes tokens of either secret while there are two, signs with the first, and ends those of one that went', async () => {
+  it('accepts tokens of both keys, signs with the first, and rejects those of a removed key', async () => {
     const [former, next] = [randomBytes(32), randomBytes(32)];
     const held: { keys: ReturnType<TokenKeys> } = { keys: [former] };
     const store = createInMemoryStore();

@@ -17,7 +17,7 @@ const bob = { name: 'bob', groups: ['system:authenticated'] };
 const getIn = (namespace: string) => ({ verb: 'get', group: '', resource: 'configmaps', namespace });
 
 describe('apiserver/authz/authorizer', () => {
-  it('lets masters do everything and strangers nothing', () => {
+  it('allows system:masters everything, and anonymous users nothing', () => {
     const authorizer = createAuthorizer(createPolicyCache(createInMemoryStore()));
     const decide = (groups: readonly string[]) =>
       authorizer.decide({ name: 'x', groups }, getIn('a')).isAllowed;
@@ -99,7 +99,7 @@ describe('apiserver/authz/authorizer', () => {
     });
   }
 
-  it('lets nobody with a default role act as somebody else', async () => {
+  it('lets no user with a default role act as another user', async () => {
     const store = createInMemoryStore();
     const authorizer = createAuthorizer(createPolicyCache(store));
     const decided: boolean[] = [];

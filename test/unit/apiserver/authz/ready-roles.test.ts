@@ -121,7 +121,7 @@ describe('apiserver/authz: the ready-made roles', () => {
     return [read[0], write[0], read[1], write[1]];
   }
 
-  it('have thought of every kind', () => {
+  it('cover every kind', () => {
     assert.deepEqual(Object.keys(kinds), definitions.map(({ plural }) => plural).toSorted());
   });
 

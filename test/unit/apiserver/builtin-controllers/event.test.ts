@@ -46,24 +46,24 @@ describe('apiserver/builtin-controllers/event', () => {
     return store.range(prefix).entries.map(({ key }) => key.slice(prefix.length));
   }
 
-  it('keeps as many as there may be', async () => {
+  it('keeps Events up to the limit', async () => {
     await report('a', 'b', 'c');
     assert.deepEqual(await expire(), ['a', 'b', 'c']);
   });
 
-  it('lets go of those that were told longest ago when there are too many', async () => {
+  it('deletes the oldest Events above the limit', async () => {
     await report('z', 'y', 'b', 'a', 'z');
     assert.deepEqual(await expire(), ['a', 'b', 'z']);
   });
 
-  it('lets a namespace that tells much drive out nothing of others', async () => {
+  it('does not let a noisy namespace evict the Events of others', async () => {
     await report('first');
     await recordIn(`${allEvents}loud/`, ['a', 'b', 'c', 'd']);
     assert.deepEqual(await expire(), ['first']);
     assert.equal(store.range(`${allEvents}loud/`).entries.length, 2);
   });
 
-  it('follows what is told after it has started', async () => {
+  it('tracks Events that are recorded after it has started', async () => {
     const expiry = createEventExpiry(store, limits);
     await report('d', 'c', 'b', 'd', 'a');
     await expiry.expireEvents(context());
@@ -71,7 +71,7 @@ describe('apiserver/builtin-controllers/event', () => {
     assert.deepEqual(await expire(), ['a', 'b', 'd']);
   });
 
-  it('lets go of those that nobody has repeated for long', async () => {
+  it('deletes Events that have not been repeated for long', async () => {
     await report('old');
     await clock.advance(limits.keptMs + 1);
     await report('new');

@@ -20,7 +20,7 @@ function start() {
 }
 
 describe('apiserver/builtin-controllers/ownership-index', () => {
-  it('has a dependent looked at once, and again when it or an owner of it is another one', async () => {
+  it('queues a dependent once, and again when it or its owner is replaced', async () => {
     const { index, put, remove, suspects } = start();
     await put('owner');
     await put('other');

@@ -113,7 +113,7 @@ describe('apiserver/cel/rules/check-rules', () => {
     });
   }
 
-  it('accepts what is limited', () => {
+  it('accepts a rule whose cost is bounded', () => {
     const limited: OpenApiSchema = { type: 'array', maxItems: 50, items: { ...text, maxLength: 63 } };
     assert.deepEqual(
       check(withRule({ rule: 'self.l.all(a, self.l.exists_one(b, a == b))' }, { l: limited })),

@@ -31,7 +31,7 @@ function check(properties: Properties, rules: OpenApiSchema, spec: JsonObject, o
 const limits: Properties = { min: integer, max: integer };
 
 describe('apiserver/cel/rules', () => {
-  it('says which rule is broken, and where', () => {
+  it('reports which rule is broken, and where', () => {
     const ordered = rule('self.min <= self.max');
     assert.deepEqual(check(limits, ordered, { min: 1, max: 2 }), []);
     assert.deepEqual(check(limits, ordered, { min: 3, max: 2 }), [
@@ -68,7 +68,7 @@ describe('apiserver/cel/rules', () => {
     });
   }
 
-  it('takes a failed evaluation for a broken rule', () => {
+  it('treats a failed evaluation as a violated rule', () => {
     assert.deepEqual(check(limits, rule('self.min > 0', { message: 'positive' }), {}), [
       'spec: Invalid value: "object": no such key: min evaluating rule: positive',
     ]);
@@ -181,7 +181,7 @@ describe('apiserver/cel/rules', () => {
     });
   }
 
-  it('sees at the root the name, and nothing else of metadata', () => {
+  it("exposes only the name of the root's metadata", () => {
     const validate = (text: string): string[] =>
       compileKindSchema(buildKind({ schema: { type: 'object', ...rule(text) } }))
         .validate({ apiVersion: 'x.io/v1', kind: 'Foo', metadata }, undefined)
@@ -214,7 +214,7 @@ describe('apiserver/cel/rules', () => {
   describe('with the value before', () => {
     const fixed = rule('self.image == oldSelf.image', { message: 'image is fixed', fieldPath: '.image' });
 
-    it('compares on updates only', () => {
+    it('evaluates transition rules only on updates', () => {
       const properties = { image: text, note: text };
       assert.deepEqual(check(properties, fixed, { image: 'a' }), []);
       assert.deepEqual(check(properties, fixed, { image: 'a', note: 'x' }, { image: 'a' }), []);
@@ -255,7 +255,7 @@ describe('apiserver/cel/rules', () => {
       ]);
     });
 
-    it('runs without one where the rule allows for it', () => {
+    it('runs a rule without oldSelf if it has optionalOldSelf', () => {
       const once = rule('!oldSelf.hasValue() || oldSelf.value().image == self.image', {
         optionalOldSelf: true,
       });
@@ -276,7 +276,7 @@ describe('apiserver/cel/rules', () => {
     });
   });
 
-  it('ends a rule that takes too long, and says so', () => {
+  it('ends a rule that takes too long, and reports it', () => {
     const properties = { l: { type: 'array', items: integer } };
     const spec = { l: Array.from({ length: 300 }, (_item, index) => index) };
     const [problem, ...more] = check(

@@ -69,7 +69,7 @@ describe('apiserver/decode/decode-protobuf', () => {
     });
   });
 
-  it('knows no kinds of users', () => {
+  it('refuses custom kinds', () => {
     assert.equal(decodeProtobufObject(envelope('muster.dev/v1alpha1', 'Instance', message())), undefined);
   });
 
@@ -169,7 +169,7 @@ describe('apiserver/decode/decode-protobuf', () => {
     });
   });
 
-  it('refuses schemas in schemas without end', () => {
+  it('refuses schemas that are nested too deeply', () => {
     let schema = message(field(5, 'object'));
     for (let depth = 0; depth < 1_500; depth += 1) schema = message(field(28, schema));
     const version = message(field(4, message(field(1, schema))));

@@ -31,7 +31,7 @@ describe('apiserver/flow/body-budget', () => {
   for (const sender of ['strangers', 'users'] as const) {
     const { perHolderBytes, totalBytes } = bodyQuotas[sender];
 
-    it(`holds so much of ${sender} for one address, and gives it back`, () => {
+    it(`limits the buffered bodies of ${sender} for one address, and releases them`, () => {
       const budget = createBodyBudget();
       const full = { bytes: perHolderBytes, reason: 'TooManyRequests' };
       const first = open(sender, 'a', budget);
@@ -41,7 +41,7 @@ describe('apiserver/flow/body-budget', () => {
       assert.deepEqual(fill(open(sender, 'a', budget)), full);
     });
 
-    it(`holds so much of ${sender} in total, and leaves the others theirs`, () => {
+    it(`limits the buffered bodies of ${sender} in total, without affecting others`, () => {
       const budget = createBodyBudget();
       const held = Array.from(
         { length: 30 },

@@ -38,7 +38,7 @@ describe('apiserver/flow/flow-control', () => {
     });
   }
 
-  it('lets a single user have half of the room, and another one half of the rest', () => {
+  it('lets a single user have half of the capacity, and another one half of the rest', () => {
     const flow = createFlowControl();
     const fill = (name: string): number => {
       let count = 0;
@@ -76,7 +76,7 @@ describe('apiserver/flow/flow-control', () => {
     );
   });
 
-  it('never gives out more than there is, and all of it comes back', () => {
+  it('never exceeds its capacity, and gets all of it back', () => {
     const step = fc.record({ name: fc.constantFrom('a', 'b', 'c', 'd'), isEnd: fc.boolean() });
     const limits = { ...flowLimits, users: { requests: 12, streamsPerUser: 5, isShared: true } };
     fc.assert(

@@ -84,7 +84,7 @@ describe('apiserver/managed-fields golden vectors', () => {
     });
   });
 
-  it('gives defaulted fields to nobody when an applier creates', () => {
+  it('assigns defaulted fields to no manager when an apply creates the object', () => {
     const made = bench();
     made.apply('m1', { spec: { tier: 'gold' } });
     assert.deepEqual(
@@ -109,7 +109,7 @@ describe('apiserver/managed-fields golden vectors', () => {
     assert.deepEqual([names(), made.fieldsOf('m2')], [['b'], undefined]);
   });
 
-  it('keeps what an update took over, and an emptied map that somebody else made', () => {
+  it('keeps what an update took over, and an emptied map that another user made', () => {
     const made = bench();
     made.apply('m1', { metadata: { labels: { a: '1', b: '2' } } });
     made.update('u', (object) => ({ ...object, metadata: { labels: { a: '9', b: '2' } } }));
@@ -211,7 +211,7 @@ describe('apiserver/managed-fields golden vectors', () => {
     });
   });
 
-  it('gives what was there before the first apply a name of its own', () => {
+  it('assigns the fields from before the first apply to a separate manager', () => {
     const made = bench();
     made.update('u', () => ({ spec: { tier: 'gold' } }));
     made.update('u', (object) => object, [{}]);

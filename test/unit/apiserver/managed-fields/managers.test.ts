@@ -57,7 +57,7 @@ describe('apiserver/managed-fields managers', () => {
     { name: 'a leaf that is no object', list: [{ ...entry, fieldsV1: { 'f:spec': 1 } }] },
   ];
   for (const { name, list } of wrong) {
-    it(`understands nothing of ${name}`, () => {
+    it(`ignores ${name}`, () => {
       assert.deepEqual([decodeManagers(list), decodeStoredManagers(list)], [undefined, []]);
     });
   }
@@ -70,7 +70,7 @@ describe('apiserver/managed-fields managers', () => {
     assert.equal(encoded[0], entry);
   });
 
-  it('puts the oldest updates together, version by version, and leaves appliers alone', () => {
+  it('merges the oldest update entries by version, and leaves appliers alone', () => {
     const updates = Array.from({ length: 13 }, (_, index) =>
       buildManager(`u${index}`, { time: minute(index), apiVersion: index === 0 ? 'x.io/v0' : 'x.io/v1' }),
     );
@@ -93,7 +93,7 @@ describe('apiserver/managed-fields managers', () => {
     { agent: 'a\u0007b', want: 'ab' },
   ];
   for (const { agent, want } of agents) {
-    it(`calls ${JSON.stringify(agent)} ${want}`, () => {
+    it(`derives the manager ${want} from ${JSON.stringify(agent)}`, () => {
       assert.equal(managerOfUserAgent(agent), want);
     });
   }

@@ -78,7 +78,7 @@ describe('apiserver/managed-fields ownership', function () {
   this.timeout(30_000);
   const runs = { numRuns: 120 };
 
-  it('lets nobody own what is not there, and keeps objects valid', () => {
+  it('lets no manager own an absent field, and keeps objects valid', () => {
     const property = fc.property(history('m1', 'm2', 'u1', 'u2'), ({ schema, history: made }) => {
       const bench = createApplyBench(schema);
       const type = typeOfObject(schema);
@@ -96,7 +96,7 @@ describe('apiserver/managed-fields ownership', function () {
     fc.assert(property, { numRuns: 25 }); // each schema is compiled to a validator, which takes long
   });
 
-  it('makes the set of an applier what it applied, and the object what it wants', () => {
+  it('gives an applier exactly the fields that it applied, with their values', () => {
     const property = fc.property(history('m1', 'm2', 'u1'), ({ schema, history: made }) => {
       const bench = createApplyBench(schema);
       const type = typeOfObject(schema);
@@ -147,7 +147,7 @@ describe('apiserver/managed-fields ownership', function () {
     fc.assert(property, runs);
   });
 
-  it('comes to the same for two appliers without conflict, whoever is first', () => {
+  it('gives the same result for two appliers without conflict, in either order', () => {
     const pairs = randomKind.chain(({ schema, values }) =>
       fc.record({ schema: fc.constant(schema), first: values, second: values }),
     );

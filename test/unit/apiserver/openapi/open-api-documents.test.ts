@@ -69,7 +69,7 @@ describe('apiserver/openapi/open-api-documents', () => {
     assert.equal(documents.v3('apis/y.io/v1'), undefined);
   });
 
-  it('says the same, with the same hash, for the same kinds', () => {
+  it('returns the same document and hash for the same kinds', () => {
     assert.equal(createOpenApiDocuments([foo]).v3('apis/x.io/v1')?.hash, documents.v3('apis/x.io/v1')?.hash);
     const changed = createOpenApiDocuments([{ ...foo, shortNames: [], kind: 'Bar' }]).v3('apis/x.io/v1');
     assert.notEqual(changed?.hash, documents.v3('apis/x.io/v1')?.hash);
@@ -93,7 +93,7 @@ describe('apiserver/openapi/open-api-documents', () => {
     }
   });
 
-  it('describes every address of a kind', () => {
+  it('describes every path of a kind', () => {
     const paths = dig(v3([foo], 'apis/x.io/v1'), 'paths') as Record<string, Json>;
     const item = '/apis/x.io/v1/namespaces/{namespace}/foos/{name}';
     const found = Object.entries(paths).map(([path, { parameters: _parameters, ...methods }]) => [

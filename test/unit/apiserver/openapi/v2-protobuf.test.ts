@@ -44,7 +44,7 @@ function dig(bytes: Buffer, ...path: readonly number[]): (Buffer | number)[] {
 }
 
 describe('apiserver/openapi/v2-protobuf', () => {
-  it('writes schemas with everything that they say', () => {
+  it('encodes every field of a schema', () => {
     const schema = {
       type: 'object',
       description: 'D',

@@ -47,7 +47,7 @@ const stored = {
 };
 
 describe('apiserver/registry/prepare-object', () => {
-  it('calls Ready in doubt with a change of the spec, for our own kinds only', () => {
+  it("resets Ready on a change of the spec, only for Muster's own kinds", () => {
     const ready = { type: 'Ready', status: 'True', reason: 'Done', message: '' };
     const before = { ...stored, status: { conditions: [ready, { ...ready, type: 'Placed' }] } };
     const readyAfter = (group: string, size: number): unknown => {

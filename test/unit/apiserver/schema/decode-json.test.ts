@@ -26,7 +26,7 @@ describe('apiserver/schema/decode-json', () => {
     assert.deepEqual([value, duplicateFields], [{ a: 3, b: [{ c: 2 }] }, ['b[0].c', 'a']]);
   });
 
-  it('notes no more of them than people read', () => {
+  it('reports only a limited number of repeated keys', () => {
     const text = `{"${'k'.repeat(10_000)}":{${'"a":1,'.repeat(1_000)}"a":1}}`;
     const { duplicateFields } = decodeJson(text);
     assert.equal(duplicateFields.length, 100);
@@ -68,7 +68,7 @@ describe('apiserver/schema/decode-json', () => {
     });
   }
 
-  it('refuses bytes that are no text', () => {
+  it('refuses invalid UTF-8', () => {
     assert.throws(() => decodeJson(Uint8Array.of(0x22, 0xff, 0x22)), DecodeError);
   });
 });

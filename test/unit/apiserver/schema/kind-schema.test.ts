@@ -88,7 +88,7 @@ describe('apiserver/schema/kind-schema', () => {
     });
   });
 
-  it('takes inherited names for unknown fields', () => {
+  it('treats inherited property names as unknown fields', () => {
     assert.deepEqual(schema.prune(foo({ toString: 1 })).unknownFields, ['spec.toString']);
   });
 
@@ -201,7 +201,7 @@ describe('apiserver/schema/kind-schema', () => {
     it(`refuses ${JSON.stringify(given)}`, () => assert.deepEqual(problems(foo(given)), [want]));
   }
 
-  it('accepts what is right', () => {
+  it('accepts a valid object', () => {
     const object = foo({
       port: 'http',
       ratio: 1.5,

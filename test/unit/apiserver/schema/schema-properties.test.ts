@@ -46,7 +46,7 @@ function compile(schema: OpenApiSchema): ReturnType<typeof compileKindSchema> {
 describe('apiserver/schema properties', function () {
   this.timeout(20_000);
 
-  it('removes and fills in nothing more the second time', () => {
+  it('prunes and defaults idempotently', () => {
     fc.assert(
       fc.property(node, spec, (schema, given) => {
         const compiled = compile(schema);
@@ -69,7 +69,7 @@ describe('apiserver/schema properties', function () {
     );
   });
 
-  it('makes only valid objects out of nothing', () => {
+  it('produces only valid objects from defaults', () => {
     fc.assert(
       fc.property(fc.dictionary(key, node, { maxKeys: 3, noNullPrototype: true }), (properties) => {
         const root: OpenApiSchema = { type: 'object', properties };

@@ -29,13 +29,13 @@ describe('apiserver/schema/value-formats', () => {
     { format: 'uuid', good: ['123e4567-e89b-12d3-a456-426614174000'], bad: ['123e4567'] },
   ];
   for (const { format, good, bad } of cases) {
-    it(`tells a ${format}`, () => {
+    it(`validates the format ${format}`, () => {
       const check = stringFormats[format] ?? assert.fail(format);
       assert.deepEqual([good.filter((text) => !check(text)), bad.filter(check)], [[], []]);
     });
   }
 
-  it('takes no longer for long texts', () => {
+  it('validates long strings in bounded time', () => {
     for (const check of Object.values(stringFormats)) check(`${'a.1:-@'.repeat(50_000)}!`);
   });
 });

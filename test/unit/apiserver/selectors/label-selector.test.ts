@@ -70,7 +70,7 @@ describe('apiserver/selectors/label-selector', () => {
     });
   }
 
-  it('takes a hundred thousand signs in its stride', () => {
+  it('parses a selector of a hundred thousand characters', () => {
     assert.throws(() => parseLabelSelector('('.repeat(100_000)));
     assert.throws(() => parseLabelSelector('a'.repeat(100_000)));
   });

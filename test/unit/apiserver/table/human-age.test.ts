@@ -23,7 +23,7 @@ describe('apiserver/table/human-age', () => {
     it(`shows ${seconds} seconds as ${want}`, () => assert.equal(formatAge(seconds), want));
   }
 
-  it('shows what is no time as invalid', () => {
+  it('shows a malformed timestamp as invalid', () => {
     assert.equal(formatAgeOf('soon', 0), '<invalid>');
     assert.equal(formatAgeOf('1970-01-01T00:00:00Z', 5000), '5s');
   });

@@ -73,7 +73,7 @@ describe('apiserver/verbs/join-list', () => {
     );
   });
 
-  it('remembers nothing of a table that is longer than what is kept', () => {
+  it("does not cache a table that exceeds the cache's size", () => {
     const kind = buildFoos();
     const entries = Array.from({ length: keptDecoded + 1 }, (_, index): StoredEntry => {
       const metadata = { name: `foo-${index}`, creationTimestamp: '2026-01-01T00:00:00Z' };

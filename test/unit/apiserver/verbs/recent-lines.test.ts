@@ -9,7 +9,7 @@ const changeAt = (revision: number): Change => ({
 });
 
 describe('apiserver/recent-lines', () => {
-  it('encodes an event once for all who are told of it', () => {
+  it('encodes an event once for all watchers', () => {
     const lines = new RecentLines();
     const change = changeAt(1);
     let encoded = 0;
@@ -18,7 +18,7 @@ describe('apiserver/recent-lines', () => {
     assert.equal(encoded, 1);
   });
 
-  it('keeps no more alive than the event', () => {
+  it('retains no memory beyond the event', () => {
     const line = new RecentLines().get(changeAt(1), 'ADDED', () => Buffer.from('a view of a shared block'));
     assert.equal(line.buffer.byteLength, line.byteLength);
   });

@@ -31,7 +31,7 @@ async function pass(clock: FakeClock, seconds: number): Promise<void> {
 }
 
 describe('apiserver/verbs/watch-stream', () => {
-  it('says how far it has come when there was nothing to say for long', async () => {
+  it('sends a bookmark after a long time without events', async () => {
     const { clock, stream, lines } = open(true);
     await pass(clock, 20);
     assert.deepEqual(lines, []);
@@ -40,7 +40,7 @@ describe('apiserver/verbs/watch-stream', () => {
     stream.finish();
   });
 
-  it('is never silent for as long as clients wait, whenever the last change came', async () => {
+  it("sends something before a client's idle timeout, whenever the last change came", async () => {
     for (const changedAt of [1, 12, 22, 23]) {
       const { clock, stream, lines } = open(true);
       await pass(clock, changedAt);
@@ -65,7 +65,7 @@ describe('apiserver/verbs/watch-stream', () => {
     stream.finish();
   });
 
-  it('keeps silent where nobody asked for bookmarks', async () => {
+  it('sends no bookmarks unless they were requested', async () => {
     const { clock, stream, lines } = open(false);
     await pass(clock, 100);
     stream.finish();

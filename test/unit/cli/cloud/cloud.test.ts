@@ -119,7 +119,7 @@ describe('cli/cloud: the questions', () => {
     ]);
   });
 
-  it('take a bridge as the way out where no interface is named, in a subnet that no member has', async () => {
+  it('use a bridge as the uplink if no interface is named, in a subnet that no member has', async () => {
     const survey = surveyOf();
     const { changes } = planCloud(
       await interview(answering({ 'Uplink interface': 'none' }), survey, true),

@@ -48,7 +48,7 @@ function summarize(findings: readonly Finding[]): readonly string[] {
 }
 
 describe('cli/doctor', () => {
-  it('ends with what it has found', () => {
+  it('derives the exit code from its findings', () => {
     const found = [good('a', 'x'), warning('b', 'y', 'z'), bad('c', 'y', 'z')];
     assert.deepEqual(
       [1, 2, 3].map((count) => exitCodeOf(found.slice(0, count))),
@@ -107,7 +107,7 @@ describe('cli/doctor', () => {
     ['somebody who is not root', { isRoot: false }, /^warning rights/],
   ];
   for (const [name, change, want] of hosts) {
-    it(`judges ${name}`, () => {
+    it(`evaluates ${name}`, () => {
       const [first, ...rest] = summarize(evaluateHost({ ...soundHost, ...change }));
       assert.deepEqual(rest, []);
       if (want === undefined) assert.equal(first, undefined);
@@ -259,7 +259,7 @@ describe('cli/doctor', () => {
     ['what is not ready', { instances: [failing] }, [/^warning Instance default\/bad: "no image"$/]],
   ];
   for (const [name, change, want] of clusters) {
-    it(`judges ${name}`, () => {
+    it(`evaluates ${name}`, () => {
       const seen = summarize(evaluateCluster({ ...soundCluster, ...change }));
       assert.equal(seen.length, want.length, seen.join('\n'));
       for (const [index, pattern] of want.entries()) assert.match(seen[index] ?? '', pattern);

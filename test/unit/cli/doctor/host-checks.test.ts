@@ -62,7 +62,7 @@ describe('cli/doctor: host checks', () => {
     ['no lxcfs', noLxcfs, /^warning lxcfs: .*free and uptime.*$/],
   ];
   for (const [name, change, expected] of cases)
-    it(`judges ${name}`, () => assert.match(listProblems(change), expected));
+    it(`evaluates ${name}`, () => assert.match(listProblems(change), expected));
 
   it('needs higher limits for more instances', () => {
     const sysctls = new Map([['kernel.keys.maxkeys', 200]]);

@@ -3,7 +3,7 @@ import { findFreePort } from '../../../../scripts/lab/find-free-port.ts';
 import { fetchKubeconfig, offerKubeconfig } from '../../../../src/cli/host/hand-over.ts';
 
 describe('cli/host: the hand-over of a kubeconfig', () => {
-  it('is for who knows the key, until he has kept it, and once', async () => {
+  it('is served only to a client with the key, until it has confirmed the receipt', async () => {
     const right = { key: 'ab'.repeat(32), port: await findFreePort() };
     const kubeconfig = 'kind: Config\n'.repeat(10_000);
     const offer = offerKubeconfig(right, kubeconfig, AbortSignal.timeout(10_000));
@@ -20,7 +20,7 @@ describe('cli/host: the hand-over of a kubeconfig', () => {
     assert.deepEqual(kept, [kubeconfig]);
   });
 
-  it('ends when nobody comes', async () => {
+  it('times out if no client connects', async () => {
     const offer = offerKubeconfig({ key: 'ab'.repeat(32), port: 0 }, '', AbortSignal.timeout(20));
     await assert.rejects(offer, /aborted/);
   });

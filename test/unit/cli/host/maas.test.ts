@@ -127,7 +127,7 @@ describe('cli/host: machines of MAAS', () => {
     assert.deepEqual([maas.changes.at(-1), world.isForgotten], ['release a1', true]);
   });
 
-  it('keeps what has failed when it is told to, and in a later run', async () => {
+  it('keeps a failed machine on request, also in a later run', async () => {
     world.failure = 'no disk';
     await make({ keepsFailed: true });
     await make();
@@ -146,13 +146,13 @@ describe('cli/host: machines of MAAS', () => {
     assert.equal(machines[1]?.status, 'Deployed');
   });
 
-  it('says that no machine fits', async () => {
+  it('reports that no machine fits', async () => {
     await make({ requests: { constraints: [['zone', 'north']] } });
     assert.match(world.told.join(), /returned 409: No available machine/);
     assert.deepEqual([maas.changes, world.isForgotten], [[], true]);
   });
 
-  it('does not repeat a refusal that repeats the secrets', async () => {
+  it('does not print an error that contains the secrets', async () => {
     spoil('deploy', (response) => response.writeHead(400).end(`bad ${maasKey} with ${btoa(token)}`));
     await make();
     assert.match(world.told.join(), /returned 400: bad …:…:… with …/);
@@ -206,7 +206,7 @@ describe('cli/host: machines of MAAS', () => {
     });
   }
 
-  it('does not wait for ever for the rest of an answer', async () => {
+  it('does not wait forever for the rest of an answer', async () => {
     spoil('read', (response) => response.write('['));
     const asked = askMaas({ url: maas.url, key: maasKey }, { path: 'machines/' }, 200);
     assert.match(await asked.then(() => 'taken', describeError), /timeout/);

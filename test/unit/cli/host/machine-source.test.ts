@@ -42,7 +42,7 @@ async function open(objects: readonly KubernetesObject[]) {
 }
 
 describe('cli/host: virtual machines', () => {
-  it('makes what an earlier run has not, and removes all of it but a copy', async () => {
+  it('creates what an earlier run left out, and removes all of it but a copy', async () => {
     const copy = { ...own.instance, metadata: { ...own.instance.metadata, name: 'copy' } };
     const { source, listNames } = await open([copy, ...own.volumes.slice(0, 1)]);
     assert.equal((await source.observe(host)).kind, 'unstarted');
@@ -53,7 +53,7 @@ describe('cli/host: virtual machines', () => {
     assert.deepEqual(await listNames(), ['copy']);
   });
 
-  it('neither takes nor deletes what only has the name', async () => {
+  it('neither adopts nor deletes an unrelated object of the same name', async () => {
     const { source, listNames } = await open([
       buildMachine({ ...host, claim: randomUUID() }, shape, '').instance,
     ]);
@@ -65,7 +65,7 @@ describe('cli/host: virtual machines', () => {
     assert.deepEqual(await listNames(), ['h1']);
   });
 
-  it('takes a failure of cloud-init for that of the host', async () => {
+  it('reports a failure of cloud-init as that of the host', async () => {
     const conditions = [{ type: 'Ready', status: 'False', reason: 'CloudInitFailed', message: '' }];
     const { source } = await open([Object.assign({}, own.instance, { status: { conditions } })]);
     assert.equal((await source.observe(host)).kind, 'failed');

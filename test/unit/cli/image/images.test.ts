@@ -12,7 +12,7 @@ describe('cli/image', () => {
     'ours:Alpine/3.20/': 'ours-alpine-3-20',
   };
   for (const [word, want] of Object.entries(words)) {
-    it(`calls ${word} ${want}`, () => {
+    it(`names the image ${word} ${want}`, () => {
       assert.equal(nameRemoteImage(parseRemoteWord(word) ?? { remote: '', alias: '' }), want);
     });
   }

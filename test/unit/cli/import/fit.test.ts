@@ -45,7 +45,7 @@ describe('an instance of elsewhere in this cluster', () => {
     ['where --network says', { devices: { eth0 } }, { network: 'lan' }, 'lan'],
     ['where --device says', {}, { device: ['eth0,network=lan'] }, 'lan'],
   ] as const) {
-    it(`has its card ${what}, with its MAC address`, () =>
+    it(`has its NIC ${what}, with its MAC address`, () =>
       assert.deepEqual(fit(instance, flags).spec.devices?.['eth0']?.nic, { hwaddr, network }));
   }
 
@@ -62,10 +62,10 @@ describe('an instance of elsewhere in this cluster', () => {
     ['a volume', { devices: { data } }, {}, /volume "data".*--device data,type=none/],
     ['a device that is to be changed', {}, { device: ['eth1,mtu=1400'] }, /--device "eth1,mtu=1400"/],
   ] as const) {
-    it(`is refused with a way on for want of ${what}`, () => assert.throws(() => fit(instance, flags), why));
+    it(`is refused with advice if it lacks ${what}`, () => assert.throws(() => fit(instance, flags), why));
   }
 
-  it('keeps the size of its root disk in the pool of the profile, and says so', () => {
+  it('keeps the size of its root disk in the pool of the profile, and reports it', () => {
     const { spec, notes } = fit({ devices: { root: { ...root, size: '5GiB' } } });
     assert.deepEqual(spec.devices?.['root']?.disk, { path: '/', pool: 'local', size: '5GiB' });
     assert(notes.includes('Its root disk was in pool tank, and is now in local'));
@@ -78,7 +78,7 @@ describe('an instance of elsewhere in this cluster', () => {
     assert.deepEqual([spec.profiles, spec.resources], [[], { cpus: 2 }]);
   });
 
-  it('goes without what flags take away', () => {
+  it('omits the settings that flags remove', () => {
     const flags = { config: ['limits.cpu='], device: ['data,type=none'] };
     const { spec } = fit({ config: { 'limits.cpu': '2' }, devices: { data } }, flags);
     assert.deepEqual([spec.resources, spec.devices?.['data']], [undefined, { type: 'none' }]);
@@ -104,7 +104,7 @@ describe('snapshots of elsewhere', () => {
       assert.equal(fitSnapshots([{ name: 'a', expires_at: said }], nowMs).snapshots[0]?.expiresAt, want));
   }
 
-  it('keep apart where their names become alike', () => {
+  it('get distinct names if their translated names collide', () => {
     const { snapshots } = fitSnapshots([{ name: 'Old' }, { name: 'old' }], nowMs);
     assert.match(snapshots.map(({ name }) => name).join(), /^old-\w{4},old$/);
   });

@@ -19,7 +19,7 @@ describe('the index of an export of LXD or Incus', () => {
     ['2', `{name: web, snapshots: [old], config: {version: 2, instance: ${said}}}`, undefined],
     ['before 1', '{name: web, snapshots: [old]}', `{container: ${said}}`],
   ] as const) {
-    it(`tells of an instance in version ${version}`, () => {
+    it(`reads an instance's index of version ${version}`, () => {
       const { instance, snapshots } = parseLxdIndex(index, backupYaml);
       assert.deepEqual(
         [instance?.name, instance?.type, instance?.config],
@@ -36,7 +36,7 @@ describe('the index of an export of LXD or Incus', () => {
     '{volume: {content_type: block}, volume_snapshots: [{name: old, description: x}]}',
     '{version: 2, volumes: [{content_type: block, snapshots: [{name: old, description: x}]}]}',
   ]) {
-    it(`tells of a volume in ${config}`, () => {
+    it(`reads a volume from ${config}`, () => {
       const { volume, snapshots } = parseLxdIndex(
         `{name: data, type: custom, snapshots: [old], config: ${config}}`,
       );
@@ -69,7 +69,7 @@ describe('the index of an export of LXD or Incus', () => {
     assert.deepEqual([inside.uid, inside.gid, inside.records], [33, 7, records(5)]);
   });
 
-  it('has ACLs that LXD writes as attributes under the key of their text', () => {
+  it("converts LXD's ACL xattrs to their text form", () => {
     const acl = '\x02\0\0\0\x02\0\x04\0,\0\0\0';
     const entry = { ...describeFile('a', 0, []), records: new Map([['SCHILY.acl.access', acl]]) };
     const { records } = withAclsAsAttributes(
@@ -117,8 +117,8 @@ describe('the configuration of a container of Proxmox', () => {
   }
 });
 
-describe('a file that is packed anew', () => {
-  it('is read back as it was, wherever its zeros are and however it comes', async () => {
+describe('a file that is packed again', () => {
+  it('is read back unchanged, for any position of zeros and any chunking', async () => {
     const run = fc.tuple(fc.integer({ min: 1, max: 10_000 }), fc.constantFrom(0, 1));
     const name = fc.stringMatching(/^[a-z\xe0-\xff\n=]{1,200}$/);
     const property = fc.asyncProperty(name, fc.array(run, { maxLength: 8 }), async (given, runs) => {

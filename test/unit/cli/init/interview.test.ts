@@ -257,7 +257,7 @@ describe('cli/init/interview', () => {
     assert.doesNotMatch(JSON.stringify(plan.objects), /a:b:c|sesame/);
   });
 
-  it('gives up where an answer leaves no way on', async () => {
+  it('aborts if an answer makes it impossible to continue', async () => {
     await assert.rejects(ask({ ...withMaas, 'API key': 'half' }), /no valid answer after 3 attempts/);
     const thin = ask(
       { backend: 'lvm', 'without thin': 'no' },

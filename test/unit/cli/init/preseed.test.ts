@@ -14,7 +14,7 @@ function plan(yaml: string) {
 }
 
 describe('cli/init: preseed', () => {
-  it('makes a network for each card that names an interface of the host', () => {
+  it('makes a network for each NIC that names an interface of the host', () => {
     const objects = translatePreseed(
       parsePreseed(`
 networks:
@@ -117,13 +117,13 @@ cluster:
     });
   });
 
-  it('founds a cluster of what an empty file says: the host as it is', () => {
+  it("founds a cluster with the host's defaults from an empty file", () => {
     const made = plan('');
     assert(made.kind === 'bootstrap');
     assert.deepEqual([made.name, made.address], ['here', '192.0.2.9:8443']);
   });
 
-  it('takes the trust password as such, and not into any object', () => {
+  it('keeps the trust password out of all objects', () => {
     const made = plan('config: {core.trust_password: open sesame, cluster.max_standby: 1}');
     assert(made.kind === 'bootstrap');
     assert.equal(made.trustPassword, 'open sesame');
@@ -132,7 +132,7 @@ cluster:
     assert(none.kind === 'bootstrap' && none.trustPassword === '');
   });
 
-  it('joins with a token; of the other sections only where this host serves clients counts', () => {
+  it('joins with a token, and uses only the client address from the other sections', () => {
     const made = plan(`
 config: {core.https_address: "[::]:8443"}
 cluster:

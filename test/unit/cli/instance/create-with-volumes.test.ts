@@ -22,9 +22,9 @@ describe('cli/instance/create-with-volumes: a volume that is refused', () => {
     );
   }
 
-  it('is used when a launch beside this one has made it', async () => {
+  it('uses a volume that a concurrent launch has created', async () => {
     assert.equal((await launch(true)).metadata.name, 'web');
   });
 
-  it('ends the launch otherwise', () => assert.rejects(launch(false), /exceeded quota/));
+  it('fails the launch if the volume cannot be created for another reason', () => assert.rejects(launch(false), /exceeded quota/));
 });

@@ -11,7 +11,7 @@ describe('cli/instance/remote-path', () => {
     assert.deepEqual(parseRemotePath('web/root/'), { instance: 'web', path: '/root', isDirectory: true });
   });
 
-  it('says how to write what others write with a colon', () => {
+  it('explains the syntax if the path is written with a colon', () => {
     assert.throws(() => parseRemotePath('web:/etc/hosts'), /is not a path in .*; write web\/etc\/hosts$/);
     assert.throws(() => parseRemotePath('web'), /write INSTANCE\/PATH/);
   });

@@ -28,7 +28,7 @@ describe('cli/instance/require-existing', () => {
     signal: neverAborted,
   };
 
-  it('takes what there is', async () => {
+  it('accepts references to existing objects', async () => {
     await requireNamespace(connection, 'default');
     await requireExisting(connection, 'default', [
       ['image', images, ['busybox']],
@@ -51,7 +51,7 @@ describe('cli/instance/require-existing', () => {
     });
   }
 
-  it('says why no member has a network', () => {
+  it('reports why no member has a network', () => {
     const conditions = [buildCondition('Ready', { status: 'False', message: 'its subnet is taken' })];
     const nowhere = buildNetwork('lan', { status: { conditions } });
     const somewhere = buildNetwork('lan', {
@@ -63,7 +63,7 @@ describe('cli/instance/require-existing', () => {
     assert.deepEqual(describeNowhere('network', somewhere), []);
   });
 
-  it('says that -n names no network', async () => {
+  it('reports that -n names no network', async () => {
     const message =
       'namespace "nonet" does not exist; available: default; to choose a network, use --network';
     await assert.rejects(requireNamespace(connection, 'nonet'), { message });

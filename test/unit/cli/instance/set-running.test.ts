@@ -45,7 +45,7 @@ describe('cli/instance/set-running', () => {
     assert.deepEqual(await listWanted(connection), [true, true]);
   });
 
-  it('wants what it restarts again as soon as it is stopping, and when it is interrupted', async () => {
+  it('requests the start as soon as a restarted instance is stopping, and when it is interrupted', async () => {
     const found = [build('slow', [stopping]), build('deaf', [running])];
     const connection = connect(found);
     const interrupted = new AbortController();
@@ -71,7 +71,7 @@ describe('cli/instance/set-running', () => {
     });
   }
 
-  it('has done what it was asked for, whatever else is wrong', async () => {
+  it('succeeds once the requested state is reached, despite other problems', async () => {
     const [one, other] = [build('one', [stopped, stalled]), build('other', [running, stalled])];
     const connection = connect([one, other]);
     await setRunning(connection, one, false);

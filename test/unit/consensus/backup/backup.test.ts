@@ -57,7 +57,7 @@ describe('consensus/backup', () => {
     );
   });
 
-  it('refuses other bytes in the entries', async () => {
+  it('refuses modified entries', async () => {
     const archive = await write(['/a', '/b']);
     const at = archive.indexOf('"key":"/b"');
     archive.write('"key":"/c"', at);

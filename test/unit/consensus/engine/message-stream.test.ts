@@ -42,7 +42,7 @@ describe('consensus/engine/wire/message-stream', () => {
     }
   });
 
-  it('gives up on a length that cannot be', () => {
+  it('fails on an impossible message length', () => {
     const header = Buffer.from('ffffffff00000000', 'hex');
     assert.deepEqual(read([header]).failures, ['dqlite announced a message of 34359738368 bytes']);
   });

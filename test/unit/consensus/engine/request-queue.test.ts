@@ -43,7 +43,7 @@ describe('consensus/engine/wire/request-queue', () => {
     assert.deepEqual(sent, ['a', 'b']);
   });
 
-  it('goes on after a refusal', async () => {
+  it('continues after a refusal', async () => {
     const { queue, broken, ask } = createQueue();
     const refused = ask('a', () => {
       throw new DatabaseError(1, 'no such table');
@@ -68,7 +68,7 @@ describe('consensus/engine/wire/request-queue', () => {
     assert.deepEqual(broken, ['unknown type']);
   });
 
-  it('never sends a request that is given up while it waits', async () => {
+  it('never sends a request that is aborted while it waits', async () => {
     const { queue, broken, sent, ask } = createQueue();
     const giveUp = new AbortController();
     const first = ask('a');
@@ -80,7 +80,7 @@ describe('consensus/engine/wire/request-queue', () => {
     assert.deepEqual([sent, broken], [['a'], []]);
   });
 
-  it('breaks the connection when the request in flight is given up', async () => {
+  it('breaks the connection when the request in flight is aborted', async () => {
     const { broken, ask } = createQueue();
     const giveUp = new AbortController();
     const first = ask('a', undefined, giveUp.signal);

@@ -68,7 +68,7 @@ describe('consensus/engine/wire', () => {
     );
   });
 
-  it('knows the words of a node that leads no more', () => {
+  it('recognizes the error of a node that has lost leadership', () => {
     for (const words of ['not leader', 'leadership lost', 'server has lost leadership']) {
       assert(isNotLeader(new DatabaseError(1, words)), words);
     }

@@ -9,7 +9,7 @@ function buildConnection(): Duplex {
 }
 
 describe('consensus/link/handshake-limiter', () => {
-  it('destroys what stays too long, and spares what left in time', async () => {
+  it('closes handshakes that take too long, and keeps those that finish in time', async () => {
     const clock = new FakeClock();
     const admit = createHandshakeLimiter(clock, { connections: 8, timeoutMs: 100 });
     const [quick, slow] = [buildConnection(), buildConnection()];
@@ -21,7 +21,7 @@ describe('consensus/link/handshake-limiter', () => {
     assert.deepEqual([quick.destroyed, slow.destroyed], [false, true]);
   });
 
-  it('lets the newest in and the one that waited longest go', () => {
+  it('evicts the oldest handshake to admit a new one', () => {
     const admit = createHandshakeLimiter(new FakeClock(), { connections: 2, timeoutMs: 100 });
     const all = Array.from({ length: 4 }, buildConnection);
     for (const connection of all) admit(connection);

@@ -11,7 +11,7 @@ describe('consensus/membership/departures', () => {
     return { clock, departures, told };
   }
 
-  it('answers when the member is let go, and knows it until it is back', async () => {
+  it('responds when the stopping member is released, and remembers it until it is back', async () => {
     const { departures, told } = start();
     const leaving = departures.announce('n2', 500);
     assert.deepEqual(told, ['n2']);
@@ -22,7 +22,7 @@ describe('consensus/membership/departures', () => {
     assert.equal(departures.names.size, 0);
   });
 
-  it('answers in time when nobody lets it go', async () => {
+  it('responds by the deadline if the member is not released', async () => {
     const { clock, departures } = start();
     const leaving = departures.announce('n2', 500);
     await clock.advance(600);
@@ -30,7 +30,7 @@ describe('consensus/membership/departures', () => {
     assert(departures.names.has('n2'));
   });
 
-  it('forgets everybody with the term, and says so to who waits', async () => {
+  it('forgets all departures when the term ends, and notifies those waiting', async () => {
     const { departures } = start();
     const leaving = departures.announce('n2', 500);
     departures.clear();
@@ -38,7 +38,7 @@ describe('consensus/membership/departures', () => {
     assert.equal(departures.names.size, 0);
   });
 
-  it('goes by the last time that a member said it', async () => {
+  it("uses a member's latest announcement", async () => {
     const { departures } = start();
     const first = departures.announce('n2', 500);
     const second = departures.announce('n2', 500);

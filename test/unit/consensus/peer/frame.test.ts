@@ -71,7 +71,7 @@ describe('consensus/peer/messages', () => {
     assert.deepEqual(decoded, asBytes({ transaction, transactionId: 'run.1' }));
   });
 
-  it('refuses a transaction id that could not stand in a statement', () => {
+  it('refuses a transaction ID that is unsafe in an SQL statement', () => {
     const encoded = encodeTransaction({ conditions: [], operations: [] }, `x'); DROP TABLE log; --`);
     assert.throws(() => decodeTransaction(...through(encoded)), /malformed id/);
   });
@@ -99,7 +99,7 @@ describe('consensus/peer/messages', () => {
     });
   }
 
-  it('refuses a payload that is cut short', () => {
+  it('refuses a payload that is interrupted', () => {
     const { fields } = encodeEntries([{ key: '/a', revision: 3, value: Buffer.from('xyz') }]);
     assert.throws(() => decodeEntries(...through({ fields, payload: Buffer.from('x') })), /truncated frame/);
   });

@@ -101,7 +101,7 @@ describe('pings between members', () => {
     assert.deepEqual([leading.quiet, answering.quiet], [0, 0]);
   });
 
-  it('make both sides notice that nothing comes any more, the one that follows soon', async () => {
+  it('let both sides detect a dead connection, the follower sooner', async () => {
     const clock = new FakeClock();
     const wire: Wire = { isCut: false };
     const { leading, answering, close } = connect(clock, wire);

@@ -46,20 +46,20 @@ describe('consensus/recovery/check-segment', () => {
     assert.equal(raftChecksum(Buffer.from(described, 'hex')), 0x5fc909bc);
   });
 
-  it('reads what is whole', () => {
+  it('reads an intact segment', () => {
     assert.deepEqual(checkClosedSegment(encodeSegment(batches), 4).problem, undefined);
     assert.equal(checkOpenSegment(encodeSegment(batches, 512)).newestTerm, 2);
     const contents = [...readEntries(encodeSegment(batches))].map(({ content }) => content[0]);
     assert.deepEqual(contents, [1, 2, 3, 4]);
   });
 
-  it('takes a batch that was cut off at the end of an open segment for none', () => {
+  it('ignores a truncated batch at the end of an open segment', () => {
     const content = encodeSegment(batches);
     const torn = Buffer.concat([content.subarray(0, content.length - 10), Buffer.alloc(500)]);
     assert.equal(checkOpenSegment(torn).problem, undefined);
   });
 
-  it('misses entries in a closed segment that is too short', () => {
+  it('reports missing entries in a truncated closed segment', () => {
     const { problem } = checkClosedSegment(encodeSegment(batches.slice(0, 2)), 4);
     assert.match(problem ?? '', /of its 4 entries only the first 3 can be read/);
   });

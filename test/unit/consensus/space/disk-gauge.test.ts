@@ -31,7 +31,7 @@ function createBench(freeMebibytes: number) {
 const settle = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
 describe('consensus/space/disk-gauge', () => {
-  it('tells of a level that changed, and keeps the reserve with each look', async () => {
+  it('reports a changed level, and maintains the reserve at each measurement', async () => {
     const { clock, disk, gauge } = createBench(1_000);
     const told: string[] = [];
     gauge.subscribe(() => told.push(gauge.report.level));
@@ -46,7 +46,7 @@ describe('consensus/space/disk-gauge', () => {
     await gauge.close();
   });
 
-  it('looks at once when something found the disk full', async () => {
+  it('measures at once after a write found the disk full', async () => {
     const { disk, gauge } = createBench(1_000);
     await gauge.start();
     disk.freeMebibytes = 0;
@@ -56,7 +56,7 @@ describe('consensus/space/disk-gauge', () => {
     await gauge.close();
   });
 
-  it('looks the more seldom the more room there is', async () => {
+  it('measures less often the more space is free', async () => {
     for (const [free, expected] of [
       [300, 120],
       [1_000, 15],
@@ -71,7 +71,7 @@ describe('consensus/space/disk-gauge', () => {
     }
   });
 
-  it('ends at once, also in the middle of a look', async () => {
+  it('stops at once, also during a measurement', async () => {
     const { clock, disk, gauge, answer } = createBench(1_000);
     await gauge.start();
     disk.isHanging = true;

@@ -35,7 +35,7 @@ describe('consensus/space/disk-level', () => {
     });
   }
 
-  it('is told in round figures', () => {
+  it('is reported in rounded figures', () => {
     const report = (free: number, reserve: number): string => {
       const bytes = { freeBytes: free * mebibyte, reserveBytes: reserve * mebibyte };
       return describeDisk(evaluateDisk({ ...bytes, snapshotBytes: 0 }, 'ok'));

@@ -36,7 +36,7 @@ describe('consensus/space/disk-reserve', () => {
     }
   });
 
-  it('tries again some time after a failure, and says no more of it', async () => {
+  it('retries some time after a failure, without logging it again', async () => {
     const clock = new FakeClock();
     const tries: number[] = [];
     const reserve = new DiskReserve({

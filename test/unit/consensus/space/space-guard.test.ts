@@ -121,7 +121,7 @@ describe('consensus/space/space-guard', () => {
     await bench.guard.close();
   });
 
-  it('hands over to a voter with room, and asks no second time at once', async () => {
+  it('transfers leadership to a voter with space, and does not retry at once', async () => {
     const bench = new Bench();
     bench.followers.set('n2', 'low');
     await bench.setOwn('low');
@@ -136,7 +136,7 @@ describe('consensus/space/space-guard', () => {
     await bench.guard.close();
   });
 
-  it('begins with what the leader before knew, until the voters have told', async () => {
+  it("starts with the previous leader's disk levels until the voters report", async () => {
     const bench = new Bench();
     bench.guard.inherit('full');
     assert.equal(bench.refuses(create), false);
@@ -151,7 +151,7 @@ describe('consensus/space/space-guard', () => {
     await bench.guard.close();
   });
 
-  it('takes everything again when there is room', async () => {
+  it('accepts all writes again once there is space', async () => {
     const bench = new Bench();
     await bench.setOthers('full');
     assert.equal(bench.refuses(create), true);
@@ -160,7 +160,7 @@ describe('consensus/space/space-guard', () => {
     await bench.guard.close();
   });
 
-  it('notices that a voter is gone whose room was counted on', async () => {
+  it('notices that a voter is gone whose space was counted on', async () => {
     const bench = new Bench();
     bench.followers.set('n2', 'low');
     bench.guard.look();

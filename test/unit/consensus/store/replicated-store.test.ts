@@ -91,7 +91,7 @@ describe('consensus/store/replicated-store', () => {
     assert.equal(bench.outcome, 'NoQuorum');
   });
 
-  it('says so sooner after its own start, and at once when it has said so', async () => {
+  it('reports a missing quorum sooner after its start, and at once after the first time', async () => {
     const bench = new Bench();
     for (const waitMs of [(leaderTimeoutMs * 2) / 3, leaderTimeoutMs / 30]) {
       bench.outcome = 'open';
@@ -122,7 +122,7 @@ describe('consensus/store/replicated-store', () => {
     assert.deepEqual([bench.outcome, bench.submitted], ['committed 2', ['1:mine']]);
   });
 
-  it('looks only once it holds everything of the former leader, and writes again what is not there', async () => {
+  it('looks up an outcome only after catching up with the former leader, and retries a missing write', async () => {
     const bench = new Bench();
     await bench.lead(1, unknown);
     await bench.commit();

@@ -124,7 +124,7 @@ describe('failover: the verdict', () => {
     });
   }
 
-  it('does not call old what has only not been replicated since the demotion', () => {
+  it('does not treat a replica as stale only because of the demotion', () => {
     const restored = buildInstance('web', { annotations: { [replica.replicatedAtAnnotation]: since } });
     const verdict = evaluateFailover(buildLink(), { ...due, instancesIn: () => [restored] });
     assert.match(
@@ -260,7 +260,7 @@ describe('failover: a member of the leader', () => {
     });
   }
 
-  it('needs one yes, and then outlasts the heir', async () => {
+  it('needs one confirmation, which outlasts the failover target', async () => {
     const [clock, answers] = [new FakeClock(), [undefined, estate]];
     const ask = () => Promise.resolve(answers.shift()).then((said) => said ?? assert.fail('cut'));
     const check = createFailoverCheck(ask, 'n1', clock);

@@ -67,7 +67,7 @@ describe('controllers/healing: confirming a fence device', () => {
     ['one that was changed during the outage', buildDevice('good', 2), false, /MemberOffline/],
   ] as const;
   for (const [name, device, isAlive, want] of cases) {
-    it(`judges ${name}`, async () => {
+    it(`evaluates ${name}`, async () => {
       assert.match(
         await runStep(confirmed, device, {
           ...openHost(),
@@ -99,15 +99,15 @@ describe('controllers/healing/power-cuts', () => {
     assert.equal(await cut([buildDevice('broken'), buildDevice('good')]), 'off {"switchedOffBy":"good"}');
   });
 
-  it('does not believe a device that only takes the order', async () => {
+  it('does not trust a device that accepts the command without confirming it', async () => {
     assert.match(await cut([buildDevice('lazy')]), /^on {"problem.*still on/);
   });
 
-  it('uses none that is not confirmed', async () => {
+  it('uses no device that is not confirmed', async () => {
     assert.match(await cut([buildDevice('good', 2)]), /^on .*not confirmed/);
   });
 
-  it('spares a member that is back', async () => {
+  it('does not fence a member that is back', async () => {
     assert.equal(await cut([buildDevice('good')], openHost(buildMember('a'))), 'on {}');
   });
 });

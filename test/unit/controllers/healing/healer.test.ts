@@ -56,14 +56,14 @@ function openCluster(differences: Partial<HealerDeps> = {}, more: Instance['stat
 const settings = { ...healingSettings(undefined), thresholdMs: 20_000 };
 
 describe('controllers/healing/healer', () => {
-  it('waits anew under each leader', async () => {
+  it('restarts its wait under each new leader', async () => {
     const lead = openCluster();
     await lead(35);
     assert.match(await lead(35), /^aaa/);
     assert.match(await lead(45), /^bbb/);
   });
 
-  it('heals no more at once than allowed, of each namespace in turn, and does not wait for ever for those', async () => {
+  it('heals no more at once than allowed, of each namespace in turn, and does not wait forever for those', async () => {
     const lead = openCluster({ settings: () => ({ ...settings, maxInstances: 2 }) });
     assert.match(await lead(60), /^bab .*maxInstances/);
     assert.match(await lead(60), /^bbb/);
@@ -74,7 +74,7 @@ describe('controllers/healing/healer', () => {
     assert.match(await lead(45), /^aba/);
   });
 
-  it('heals by boot priority within a namespace, and does not wait for ever for one that does not start', async () => {
+  it('heals by boot priority within a namespace, and does not wait forever for one that does not start', async () => {
     const lead = openCluster({
       bootOf: ({ metadata }) => bootSettings({ priority: Number(metadata.name === '2') }),
     });
@@ -96,7 +96,7 @@ describe('controllers/healing/healer', () => {
     assert.match(await lead(45), /^bbb/);
   });
 
-  it('does not wait for ever behind a member whose leases never end', async () => {
+  it('does not wait forever behind a member whose leases never end', async () => {
     const stuck = buildMember('c', { status: { healing: { state: 'Fencing', message: '' } } });
     const lead = openCluster({ listMembers: () => [stuck, buildMember('b')] });
     assert.match(await lead(110), /^aaa .*maxMembers/);
@@ -113,7 +113,7 @@ describe('controllers/healing/healer', () => {
     assert.match(await lead(45), /^abb .*default\/1: no room/);
   });
 
-  it('needs no word of a member that has failed before it took up what it was handed', async () => {
+  it('needs no confirmation from a member that failed before it took over an instance', async () => {
     assert.match(await openCluster({}, { runLease: { epoch: 1, unclaimed: true } })(45), /^bbb/);
   });
 

@@ -4,7 +4,7 @@ import { createServer, type AddressInfo, type Socket } from 'node:net';
 import { connectToLeader, createSplitter } from '../../../../src/controllers/ovn/ovsdb-connection.ts';
 
 describe('controllers/ovn/ovsdb-connection', () => {
-  it('parts messages wherever the chunks end', () => {
+  it('splits messages at any chunk boundary', () => {
     const messages = ['{"a":"}\\"{\\\\"}', '{"b":{"c":[]}}'];
     const text = messages.join('');
     for (let at = 0; at <= text.length; at += 1) {

@@ -69,7 +69,7 @@ describe('reconcilers/transfer/live', () => {
     ['one with a volume', buildMachine({ devices }), /its volumes \(data\)/],
   ] as const;
   for (const [what, one, want] of cases)
-    it(`judges ${what}`, () => assert.match(evaluateLive(one, () => undefined) ?? '', want));
+    it(`evaluates ${what}`, () => assert.match(evaluateLive(one, () => undefined) ?? '', want));
 
   it('keeps the MAC addresses, on the networks that the profiles there name', () => {
     const nic = (network: string, more = {}) => ({ type: 'nic', nic: { network, ...more } }) as const;

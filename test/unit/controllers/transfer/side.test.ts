@@ -22,7 +22,7 @@ describe('controllers/transfer/side: the instances that are read for one disk', 
     });
   }
 
-  it('are no others for a replica, or a run would grow with the square', async () => {
+  it("are limited to a replica's own, so that a run is not quadratic", async () => {
     assert.deepEqual((await side.readOriginOf(db, { mode: 'Replicate' })).instances, [db]);
   });
 });

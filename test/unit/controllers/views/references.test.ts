@@ -43,7 +43,7 @@ describe('controllers/views/references', () => {
     assert.deepEqual([pool('local'), network('lan')], [[], []]);
   });
 
-  it('follows a changed wish, a deletion, and another instance of the same name', () => {
+  it('follows a changed request, a deletion, and another instance of the same name', () => {
     const { instances, pool } = start();
     const using = (uid: string, generation: number, name: string) =>
       buildInstance('web', { uid, generation, spec: { devices: disk(name) } });
@@ -66,7 +66,7 @@ describe('controllers/views/references', () => {
     assert.deepEqual(references.keysNamedBy(here, storageVolumes), ['default/data']);
   });
 
-  it('agrees with a look at all of them after any changes', () => {
+  it('agrees with a full scan after any changes', () => {
     const name = fc.constantFrom('a', 'b', 'c');
     const change = fc.oneof(
       fc.record({
@@ -101,7 +101,7 @@ describe('controllers/views/references', () => {
     );
   });
 
-  it('lets go of the caches', () => {
+  it('unsubscribes from the caches', () => {
     const { instances, profiles, references } = start();
     references.close();
     assert.equal(instances.subscribers.size + profiles.subscribers.size, 0);

@@ -18,7 +18,7 @@ describe('superviseAll', () => {
     });
   }
 
-  it('says nothing of a part that has stopped in time, however long the process lives on', async () => {
+  it('logs nothing about a component that has stopped in time', async () => {
     const clock = new FakeClock();
     const { logger, warned } = noteWarnings();
     const stop = new AbortController();
@@ -30,7 +30,7 @@ describe('superviseAll', () => {
     assert.deepEqual(warned, []);
   });
 
-  it('leaves a part behind that does not stop, and says which', async () => {
+  it('abandons a component that does not stop, and names it', async () => {
     const clock = new FakeClock();
     const { logger, warned } = noteWarnings();
     const stop = new AbortController();
@@ -60,7 +60,7 @@ describe('superviseAll', () => {
     await done;
   });
 
-  it('starts a part soon that has worked for long, however often it failed before', async () => {
+  it('resets the backoff of a component that has run for long', async () => {
     const clock = new FakeClock();
     const stop = new AbortController();
     const often = 10;

@@ -61,7 +61,7 @@ describe('hostagent/ceph: the orders of the keeper', () => {
       assert.deepEqual(chooseLayout(cluster, objects, stateOf(disks)), want && layoutOf(want));
     });
 
-  it('takes pools along, but for what somebody has set otherwise', () => {
+  it('updates the pools too, except settings that a user has changed', () => {
     const pools = [
       ['ours', 3, 0, 1],
       ['two', 2, 7, 1],
@@ -166,7 +166,7 @@ describe('hostagent/ceph: the orders of the keeper', () => {
       [false, 'Inactive'],
     ],
   ] as const)
-    it(`tells whether it is at rest when ${what} is missing`, () => {
+    it(`decides whether Ceph is idle when ${what} is missing`, () => {
       assert.deepEqual([isAtRest(state), summarize(state).data], want);
     });
 });

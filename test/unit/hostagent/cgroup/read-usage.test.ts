@@ -53,7 +53,7 @@ describe('hostagent/cgroup/read-usage', () => {
     });
   });
 
-  it('has nothing to say where the host counts nothing', () => {
+  it('reports nothing if the host has no accounting', () => {
     const texts = {
       cpu: '',
       memory: '',

@@ -4,7 +4,7 @@ import { parseImageMetadata } from '../../../../src/hostagent/image/image-metada
 const parse = (fields: object) => parseImageMetadata(JSON.stringify({ architecture: 'x86_64', ...fields }));
 
 describe('hostagent/image/image-metadata', () => {
-  it('leaves out a date that no calendar has', () => {
+  it('omits an invalid date', () => {
     for (const created of [1e300, 253_402_300_800, -1, Number.NaN]) {
       assert.deepEqual(parse({ creation_date: created }), { architecture: 'x86_64', properties: {} });
     }
@@ -16,7 +16,7 @@ describe('hostagent/image/image-metadata', () => {
     assert.deepEqual(parse({ properties }).properties, { os: 'busybox' });
   });
 
-  it('refuses an architecture that is no name', () => {
+  it('refuses a malformed architecture', () => {
     assert.throws(() => parse({ architecture: 'x'.repeat(100_000) }), /no architecture/);
   });
 });

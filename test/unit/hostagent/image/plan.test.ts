@@ -101,14 +101,14 @@ describe('hostagent/image/compression', () => {
     { start: '6d6574616461', want: 'none' },
   ];
   for (const { start, want } of cases) {
-    it(`knows ${want} by its first bytes`, () => {
+    it(`detects ${want} by its first bytes`, () => {
       assert.equal(detectCompression(Buffer.from(start, 'hex')), want);
     });
   }
 });
 
 describe('hostagent/image/image-metadata', () => {
-  it('takes over what is text', () => {
+  it('keeps the properties that are strings', () => {
     const text =
       'architecture: x86_64\ncreation_date: 1700000000\nproperties:\n  os: BusyBox\n  release: 22.10\n  nested: {}\n';
     assert.deepEqual(parseImageMetadata(text), {

@@ -39,7 +39,7 @@ describe('hostagent/image/oci: chooseManifest', () => {
     null,
   ];
   for (const [architecture, index] of Object.entries({ x86_64: '2', armv7l: '4', aarch64: '5' })) {
-    it(`finds that for ${architecture}`, () =>
+    it(`finds the manifest for ${architecture}`, () =>
       assert.equal(chooseManifest({ manifests }, architecture), digest(index)));
   }
   const index = (...platforms: readonly string[]) => ({
@@ -64,7 +64,7 @@ describe('hostagent/image/oci: chooseManifest', () => {
       () => chooseManifest(index('linux/amd64/v4', 'unknown/unknown'), 'x86_64', 3),
       /no image for linux\/amd64\/v3, only for: linux\/amd64\/v4$/,
     ));
-  it('takes no digest that is none', () =>
+  it('refuses a malformed digest', () =>
     assert.throws(() => chooseManifest({ manifests }, 's390x'), /no image/));
   it('leaves an image as it is', () => assert.equal(chooseManifest({ layers: [] }, 'x86_64'), undefined));
 });
@@ -88,12 +88,12 @@ describe('hostagent/image/oci: chooseCredentials', () => {
     ],
   ];
   for (const [name, config, auths] of cases) {
-    it(`hands them on ${name}`, () =>
+    it(`passes the credentials on ${name}`, () =>
       assert.deepEqual(JSON.parse(chooseCredentials(JSON.stringify(config), 'https://docker.io')), {
         auths,
       }));
   }
-  it('does not repeat what it cannot read', () => {
+  it('does not echo credentials that it cannot parse', () => {
     assert.throws(
       () => chooseCredentials('hunter2', 'https://docker.io'),
       (error) => !String(error).includes('hunter2'),

@@ -6,7 +6,7 @@ const key = 'default/web';
 const source = { description: 'a file', open: () => assert.fail('nobody reads it') };
 
 describe('hostagent/image/uploads', () => {
-  it('lets a long upload end, and turns away a second sender, who has waited in vain', async () => {
+  it('lets a long upload finish, and refuses a second sender after its wait times out', async () => {
     const clock = new FakeClock();
     const uploads = createUploads(clock);
     const first = uploads.offer(key, source);

@@ -16,7 +16,7 @@ describe('hostagent/instance/boot-order', () => {
     return { clock, order, mayStart };
   };
 
-  it('starts those of the highest priority together, and what was not there then at any time', () => {
+  it('starts the instances of the highest priority together, and later additions at any time', () => {
     assert.deepEqual(open().mayStart(), ['database', 'cache', 'later']);
   });
 
@@ -30,7 +30,7 @@ describe('hostagent/instance/boot-order', () => {
     assert(mayStart().includes('web'));
   });
 
-  it('waits for nobody who is not tried for a minute', async () => {
+  it('stops waiting for an instance that is not started within a minute', async () => {
     const { clock, mayStart } = open();
     await clock.advance(60_000);
     assert(mayStart().includes('web'));
@@ -48,7 +48,7 @@ describe('hostagent/instance/boot-order', () => {
     assert.equal(order.waitMs('web'), 5_000);
   });
 
-  it('holds back nobody of another namespace', () => {
+  it('does not delay instances of another namespace', () => {
     const { order } = open();
     order.note('database', true);
     assert.equal(order.waitMs('stranger'), 0);

@@ -10,11 +10,11 @@ const build = (wanted: string, told: string) =>
 const disk = { pool: 'local', isMade: true, ...done('new') };
 
 describe('hostagent/instance/describe-carried-out', () => {
-  it('tells what was done to the disk', () => {
+  it('reports what was done to the disk', () => {
     assert.deepEqual(describeCarriedOut(build('new', 'old'), disk), done('new'));
   });
 
-  it('has no disk erased again for the wishes in an older backup', () => {
+  it('does not erase a disk again for the requests in an older backup', () => {
     const old = build('old', 'old');
     const reported = { ...old, status: describeCarriedOut(old, disk) };
     assert.deepEqual([isRebuildDue(reported, disk), findRestore(reported, disk)], [false, undefined]);

@@ -6,7 +6,7 @@ describe('hostagent/instance: findUpdate', () => {
   const disk = { isMade: true, imageDigest: 'sha256:old' };
   const image = { imageDigest: 'sha256:new' };
 
-  it('answers the new version', () => assert.equal(findUpdate(follows, disk, image), 'sha256:new'));
+  it("returns the image's new version", () => assert.equal(findUpdate(follows, disk, image), 'sha256:new'));
 
   const kept: readonly (readonly [string, ...Parameters<typeof findUpdate>])[] = [
     ['that does not ask', {}, disk, image],

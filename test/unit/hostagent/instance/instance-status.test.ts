@@ -54,7 +54,7 @@ describe('hostagent/instance/instance-status', () => {
     assert.equal(reportInstance(facts({ observed, unready })).ready.reason, 'FirmwareHung');
   });
 
-  it('says what to do about a changed subnet', () => {
+  it('reports what to do about a changed subnet', () => {
     const say = (one: ResolvedNic) =>
       reportInstance(facts({ observed: observe('Running'), addresses: [former], nics: [one] })).ready;
     assert.equal(
@@ -165,7 +165,7 @@ describe('hostagent/instance/instance-status', () => {
     });
   }
 
-  it('says what keeps a change from being carried out while it runs on as before', () => {
+  it('reports what keeps a change from being carried out while it runs on as before', () => {
     const refusal = { reason: 'ProfileNotFound', message: 'profile "x" does not exist' };
     const { ready } = reportInstance(facts({ observed: observe('Running'), nics: [], refusal }));
     assert.deepEqual(ready, {
@@ -218,7 +218,7 @@ describe('hostagent/instance/instance-status', () => {
     );
   });
 
-  it('takes them back when it does not', () => {
+  it('clears the PID, start time and addresses when it is not running', () => {
     const status = { pid: 42, startedAt: 'x', addresses: [inet] };
     writeRunStatus(status, facts({ observed: observe('Stopped') }));
     assert.deepEqual(status, {

@@ -43,7 +43,7 @@ describe('hostagent/instance/network-ports of an instance that names a missing p
   const port = { spec: { network: 'lan' } } as NetworkPort; // no more of it is read
   const refused = { ...port, status: { conditions: [buildCondition('Allocated', { status: 'False' })] } };
 
-  it('still bars its card from a network that is not for its namespace', () => {
+  it('still bars its NIC from a network that is not for its namespace', () => {
     const empty = { get: () => undefined } as unknown as Informer<never>; // no more of it is called
     const caches = { instances: { list: () => [on('lan')] }, ports: empty, profiles: empty };
     const list = (network: Network) => listNetworkHosts(network, caches, { listRunning: () => [] });

@@ -22,7 +22,7 @@ describe('hostagent/instance/own-reports', () => {
     });
   }
 
-  it('the end of what this host has removed is no news, but another one of its name is', () => {
+  it('ignores the deletion that this host has completed, but not a new instance of that name', () => {
     const reports = new OwnReports();
     reports.expectGone(sent);
     assert.equal(reports.isNews({ key, before: sent }), false);
@@ -30,7 +30,7 @@ describe('hostagent/instance/own-reports', () => {
     assert.equal(reports.isNews({ key, before: sent, after: back }), true);
   });
 
-  it('the report is news to a pass that has begun without it', () => {
+  it('requeues if a reconcile began before its own status write arrived', () => {
     const reports = new OwnReports();
     reports.expect(sent);
     reports.forget(key);

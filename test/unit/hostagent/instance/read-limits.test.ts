@@ -23,7 +23,7 @@ describe('hostagent/instance/read-limits', () => {
       { softMemoryBytes: 1_000, swapBytes: 0 },
     ],
   ];
-  it('of the root disk', () => {
+  it('reads the limits of the root disk', () => {
     assert.deepEqual(readLimits({}, { readLimit: '1MiB', writeLimit: '200iops' }), {
       diskRead: { unit: 'bytes', count: 1_048_576 },
       diskWrite: { unit: 'operations', count: 200 },

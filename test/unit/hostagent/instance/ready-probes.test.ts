@@ -45,7 +45,7 @@ describe('hostagent/instance/ready-probes', () => {
     assert.deepEqual([await ask(), asked.length], [true, 2]);
   });
 
-  it('believes nothing of an earlier start', async () => {
+  it('ignores the results from an earlier start', async () => {
     const { ask } = open([0, 1]);
     assert.deepEqual([await ask(1), await ask(2)], [true, false]);
   });
@@ -59,7 +59,7 @@ describe('hostagent/instance/ready-probes', () => {
     assert.deepEqual([await ask(), asked.length], [true, 2]);
   });
 
-  it('asks all in turn, however many they are, and tells of each answer', async () => {
+  it('probes all instances in turn, and reports each result', async () => {
     const names = Array.from({ length: 20 }, (_, index) => `web-${index}`);
     const { asked, probes, woken } = open(names.map(() => 0));
     for (const name of names) probes.read(name, 1, question);
@@ -68,7 +68,7 @@ describe('hostagent/instance/ready-probes', () => {
     assert.deepEqual(woken, names);
   });
 
-  it('believes nothing that another command has answered', async () => {
+  it('ignores the result of a former probe command', async () => {
     const { ask, probes } = open([0, 1]);
     assert.deepEqual(
       [await ask(), probes.read('web', 1, { ...question, command: ['other'] })],
@@ -76,7 +76,7 @@ describe('hostagent/instance/ready-probes', () => {
     );
   });
 
-  it('does not ask again what is final', async () => {
+  it('does not repeat a probe whose result is final', async () => {
     const { clock, asked, probes } = open([0, 1]);
     probes.read('web', 1, { ...question, isFinal: true });
     await clock.advance(60_000);

@@ -94,7 +94,7 @@ function instance(spec: Partial<InstanceSpec> = {}): Instance {
 }
 
 describe('hostagent/instance/resolve-instance', () => {
-  it('mounts a volume as the files inside belong, and waits for one that is not there yet', () => {
+  it('mounts a volume with the right ID mapping, and waits for one that does not exist yet', () => {
     const withVolume = (name: string) =>
       resolveInstance(
         instance({
@@ -121,7 +121,7 @@ describe('hostagent/instance/resolve-instance', () => {
     assert.equal(missing.kind === 'blocked' && missing.reason, 'VolumeNotReady');
   });
 
-  it('counts profiles in, and the instance’s own settings over them', () => {
+  it("applies the profiles, and the instance's own settings over them", () => {
     const eth0 = { type: 'nic', nic: { network: 'muster0', ipv4Address: '10.5.0.9' } } as const;
     const spec = {
       resources: { cpus: 2, memory: '64Mi' },
@@ -178,7 +178,7 @@ describe('hostagent/instance/resolve-instance', () => {
     });
   }
 
-  it('finds disks of the host and device nodes, those first in which others are mounted', () => {
+  it('resolves host disks and device nodes, parents before nested mounts', () => {
     const disk = (path: string, source: string) => ({ type: 'disk', disk: { path, source } }) as const;
     const devices = {
       eth0: none,
@@ -240,13 +240,13 @@ describe('hostagent/instance: a stop with the memory', () => {
     return first.spec.keepsMemory === true;
   }
 
-  it('becomes a shutdown where its refusal would hold up an evacuation', () => {
+  it('turns a stateful stop into a shutdown if its refusal would block an evacuation', () => {
     assert.equal(keepsMemory(resolve(tied, evacuated)), false);
     assert.equal(keepsMemory(resolve({}, evacuated), resolve(tied)), false);
     assert.equal(resolve(tied, evacuated).parts.stopGraceMs, resolve({}).parts.stopGraceMs);
   });
 
-  it('stays one where nothing is in the way, or its owner can be refused', () => {
+  it('keeps a stateful stop if it is possible, or if no evacuation waits', () => {
     assert.equal(keepsMemory(resolve({}, evacuated)), true);
     assert.equal(keepsMemory(resolve({ ...tied, running: false, statefulStop: true })), true);
   });

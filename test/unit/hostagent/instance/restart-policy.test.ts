@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { createRestartPolicy } from '../../../../src/hostagent/instance/start/restart-policy.ts';
 
 describe('hostagent/instance/restart-policy', () => {
-  it('waits longer with each end soon after a start, up to five minutes', () => {
+  it('backs off with each early exit, up to five minutes', () => {
     const restarts = createRestartPolicy();
     const delays = Array.from({ length: 11 }, (_, index) => {
       const startedAtMs = index * 1_000_000;
@@ -14,7 +14,7 @@ describe('hostagent/instance/restart-policy', () => {
     );
   });
 
-  it('answers the same about the same start however often it is asked', () => {
+  it('returns the same decision for the same start', () => {
     const restarts = createRestartPolicy();
     const first = restarts.noteExit('u1', 0, 100);
     assert.deepEqual(restarts.noteExit('u1', 0, 5_000), first);

@@ -47,20 +47,20 @@ describe('hostagent/instance/spec-changes', () => {
     });
   }
 
-  it('finds that the MTU of a machine waits for its next start', () => {
+  it('finds that the MTU of a VM waits for its next start', () => {
     const machine: RuntimeSpec = { ...spec, machine: { hasSecureBoot: false } };
     const changes = findChanges(machine, { ...machine, devices: narrow });
     assert.deepEqual(changes, { ...nothing, atNextStart: ['the MTU'] });
   });
 
-  it('finds nothing after an upgrade from a release that wrote it down otherwise', () => {
+  it('finds no change after an upgrade from a release with another record format', () => {
     const { devices: _devices, ...rest } = spec;
     const earlier = readSpec({ ...rest, nics: [{ hostName: 'mv0123456789ab', ...nic }] });
     assert(earlier !== undefined);
     assert.deepEqual(findChanges(earlier, spec), nothing);
   });
 
-  it('finds nothing in what a later release has written down besides', () => {
+  it('ignores extra fields that a later release has recorded', () => {
     const later: RuntimeSpec & { readonly isLater: boolean } = { ...spec, isLater: true };
     assert.deepEqual(findChanges(later, spec), nothing);
   });

@@ -6,7 +6,7 @@ import { buildInstance, buildProfile, neverAborted } from '../../../support/buil
 import { FakeClock } from '../../../support/fake-clock.ts';
 
 describe('hostagent/instance/stop-instances', () => {
-  it('stops last what starts first in its namespace, and kills who takes too long', async () => {
+  it('stops instances in reverse boot order, and kills those that time out', async () => {
     const clock = new FakeClock();
     const log: string[] = [];
     const running = new Map<string, InstanceObservation>();

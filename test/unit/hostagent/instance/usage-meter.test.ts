@@ -52,7 +52,7 @@ describe('hostagent/instance/usage-meter', () => {
     return { clock, looks, start, read };
   };
 
-  it('looks twice for the first who asks, and once later on', async () => {
+  it('samples twice for the first request, and once for later ones', async () => {
     const { clock, looks, read } = open();
     const names = [['of default_web', 'web', 0.5]];
     assert.deepEqual(await read(), { windowMs: 1_000, names });
@@ -62,20 +62,20 @@ describe('hostagent/instance/usage-meter', () => {
     assert.deepEqual(looks, [0, 1_000, 31_000]);
   });
 
-  it('tells those who ask again at once what it knows', async () => {
+  it('answers an immediate second request from its cache', async () => {
     const { looks, read } = open();
     const first = await read();
     assert.deepEqual([await read(), looks.length], [first, 2]);
   });
 
-  it('does not look as long as nobody asks', async () => {
+  it('does not sample without requests', async () => {
     const { clock, looks, read } = open();
     await read();
     await clock.advance(3_600_000);
     assert.equal(looks.length, 2);
   });
 
-  it('counts from nothing what was started again', async () => {
+  it('restarts the counters of a restarted instance', async () => {
     const { clock, start, read } = open();
     await clock.advance(60_000);
     await read();

@@ -71,7 +71,7 @@ function build(differences: Partial<NetworkAgentDeps> = {}) {
 }
 
 describe('hostagent/network/network-agent', () => {
-  it('makes nothing of a network whose subnet is another’s', async () => {
+  it('does not create a network whose subnet belongs to another', async () => {
     const world = build();
     await world.create();
     assert.deepEqual(await world.run(refused), ['Pending', undefined]);
@@ -90,7 +90,7 @@ describe('hostagent/network/network-agent', () => {
     assert.deepEqual(world.guardedBy, [undefined, ['closed']]);
   });
 
-  it('goes through the cards of a joined bridge only when it knows the ports', async () => {
+  it('goes through the NICs of a joined bridge only when it knows the ports', async () => {
     const order: string[] = [];
     const world = build({
       portsSynced: setTimeout(50).then(() => void order.push('ports')),

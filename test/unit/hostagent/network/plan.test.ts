@@ -72,7 +72,7 @@ describe('hostagent/network/plan', () => {
     assert.deepEqual(actions, [['deleteNetwork'], ['deleteNetwork'], [], []]);
   });
 
-  it('forgets hosts that are gone and tells all that are there', () => {
+  it('removes stale DHCP host entries, and writes the current ones', () => {
     const host = { id: 'mv2', hwaddr: '00:16:3e:00:00:02', isUnfiltered: false };
     assert.deepEqual(planHosts(network, [host], { hostIds: ['mv1', 'mv2'] }), [
       { action: 'removeHost', id: 'mv1' },

@@ -16,12 +16,12 @@ function locate({ namespace, instance, snapshot }: typeof longest, uid: string) 
 }
 
 describe('hostagent/snapshot/locate-snapshot', () => {
-  it('has a name for the disk that people recognise', () => {
+  it('gives the snapshot a readable name on disk', () => {
     const { snapshot } = locate({ namespace: 'blue', instance: 'web', snapshot: 'web.before' }, 'a');
     assert.match(snapshot, /^web\.before_[0-9a-f]{12}$/);
   });
 
-  it('cuts one that no file system would take, and keeps it apart from others', () => {
+  it('shortens a name that is too long, and keeps it unique', () => {
     const [one, other] = [locate(longest, 'a'), locate(longest, 'b')];
     assert.equal(`.new-${one.volume}@${one.snapshot}`.length, 255);
     assert.notEqual(one.snapshot, other.snapshot);

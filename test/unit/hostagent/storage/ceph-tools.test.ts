@@ -11,12 +11,12 @@ const fail = (stderrTail: string): Promise<string> =>
 describe('hostagent/storage/ceph/ceph-tools', () => {
   const absence = /clone error: \(2\)/;
 
-  it('knows a complaint that lines of the log have torn apart', async () => {
+  it('recognizes an error message that log lines have split', async () => {
     const said = `rbd: clone error: ${logged}${logged}(2) No such file or directory\n`;
     assert.equal(await unlessSaid(absence, fail(said)), undefined);
   });
 
-  it('says what a member needs that has no configuration of Ceph', async () => {
+  it('reports what a member needs that has no configuration of Ceph', async () => {
     const explained = (said: string) =>
       fail(said).catch((error: unknown) => explainLogin({ user: 'muster' }, error));
     await assert.rejects(
@@ -26,7 +26,7 @@ describe('hostagent/storage/ceph/ceph-tools', () => {
     await assert.rejects(explained('rbd: timed out'), /running rbd/);
   });
 
-  it('passes on any other', async () => {
+  it('passes on any other error', async () => {
     const said = `rbd: clone error: ${logged}(13) Permission denied\n`;
     await assert.rejects(unlessSaid(absence, fail(said)), /running rbd/);
   });

@@ -36,7 +36,7 @@ describe('hostagent/storage/guard-driver', () => {
     return { clock, state, guarded: guardStorageDriver(driver, clock) };
   };
 
-  it('asks a silent disk once, and others as ever', async () => {
+  it('queries a hanging disk once, and other disks as usual', async () => {
     const { guarded, state } = build();
     for (let time = 0; time < 3; time += 1) await assert.rejects(guarded.observe(slow, signal), isSilent);
     assert.equal(state.looks, 1);
@@ -52,7 +52,7 @@ describe('hostagent/storage/guard-driver', () => {
     assert.equal((await guarded.observe(slow, signal)).exists, true);
   });
 
-  it('gives up what is at work on a disk that falls silent', async () => {
+  it('aborts the work on a disk that stops responding', async () => {
     const { guarded } = build();
     const work = guarded.apply(slow, { action: 'removeLeftovers' }, signal);
     await assert.rejects(guarded.observe(slow, signal), isSilent);

@@ -9,7 +9,7 @@ import { createPoolFiles } from '../../../../src/hostagent/storage/pool-files.ts
 import { neverAborted } from '../../../support/build-objects.ts';
 
 describe('hostagent/storage/ceph/rbd-mappings', () => {
-  it('lets a record that cannot be read cost its own disk only', async () => {
+  it('lets an unreadable record affect only its own disk', async () => {
     await using directory = await mkdtempDisposable(join(tmpdir(), 'muster-mappings-'));
     const mappings = new RbdMappings(directory.path);
     // No client is started, so each counts as ended.

@@ -11,7 +11,7 @@ import { neverAborted } from '../../../support/build-objects.ts';
 
 describe('hostagent/storage/transfer', () => {
   for (const name of ['../other', 'a/b', 'a@b', '.streams', '-rf', '', '*', 'a\n', 7]) {
-    it(`takes no ${JSON.stringify(name)} for a name, from either side`, async () => {
+    it(`refuses ${JSON.stringify(name)} as a name, from either side`, async () => {
       for (const field of ['snapshot', 'tag', 'parent']) {
         assert.throws(
           () => parseCall(JSON.stringify({ kind: 'stream', tag: 'a', [field]: name })),
@@ -25,7 +25,7 @@ describe('hostagent/storage/transfer', () => {
     });
   }
 
-  it('gives up on a receiver after a day, and never on what has arrived', () => {
+  it('expires the state kept for a receiver after a day, but never received data', () => {
     const hourMs = 3_600_000;
     const entries = [
       nameSent('web', tagStream('a', 0)),

@@ -84,7 +84,7 @@ describe('hostagent: the update of a host', () => {
       );
     });
 
-  it('tells the first complaint of apt, without a login', () => {
+  it("reports apt's first error, without credentials", () => {
     const log =
       'Reading\nE: Failed to fetch https://me:secret@example.org/InRelease\nE: Some index files failed';
     assert.match(describeFailure(log), /^E: Failed to fetch https:\/\/example\.org\/InRelease; /);

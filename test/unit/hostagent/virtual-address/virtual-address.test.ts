@@ -55,7 +55,7 @@ describe('virtual address: keepalived', () => {
     assert.match(checkScript, /"\/var\/lib\/muster\/virtual-address\/ready" -newermt '3 seconds ago'/);
   });
 
-  it('takes IPv6, and is another definition with every change', () => {
+  it('supports IPv6, and changes its definition with every setting', () => {
     const six = renderKeepalived({ ...spec, address: '2001:db8::1' }, '/d');
     assert.match(six.text, /2001:db8::1\/128 dev eth0/);
     const digests = [spec, { ...spec, routerId: 52 }, { ...spec, interface: 'eth1' }].map(

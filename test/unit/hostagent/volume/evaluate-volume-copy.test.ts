@@ -31,13 +31,13 @@ describe('hostagent/volume/evaluate-volume-copy', () => {
     });
   }
 
-  it('keeps what its instance still brings, whatever the volume says', () => {
+  it("keeps a copy that its instance's move is still transferring", () => {
     const volume = buildVolume('data');
     const move: Move = { to: 'here', reason: 'Requested', volumes: [toCarried(volume)] };
     assert.equal(evaluateVolumeCopy(brought, volume, move, 'here'), 'keep');
   });
 
-  it('takes a copy for the volume only after its own hand-over', () => {
+  it('treats a copy as the volume only after its own handover', () => {
     const found = [0, 1].map((epoch) => isOnlyLocalCopy(brought, buildVolume('data', { epoch })));
     assert.deepEqual(found, [true, false]);
   });

@@ -13,7 +13,7 @@ describe('hostagent/volume: a restore that was done', () => {
     assert.equal(findRestore({ spec, status }, record), undefined);
   });
 
-  it('is still told when the wish was taken away', () => {
+  it('is still reported after the request was removed', () => {
     assert.deepEqual(lastRestoreOf({ spec: { pool: 'local' } }, record), newer);
   });
 });

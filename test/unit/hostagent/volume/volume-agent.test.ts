@@ -43,7 +43,7 @@ function buildMember(reason: string, status: StorageVolume['status'], known?: Vo
 describe('hostagent/volume/volume-agent', () => {
   const made = { pool: 'local', isMade: true };
 
-  it('waits for a pool that is being made, and calls that no failure', async () => {
+  it('waits for a pool that is being created, without reporting a failure', async () => {
     const { host, pass } = buildMember('Placed', { path: undefined });
     host.isPoolMade = false;
     assert.equal(await pass(), 'PoolNotReady');
@@ -53,7 +53,7 @@ describe('hostagent/volume/volume-agent', () => {
 
   // The second: another snapshot was named in between, which does not exist.
   for (const reason of ['Restoring', 'SnapshotNotFound']) {
-    it(`does not call a volume ready while a restore that was taken back goes on, after ${reason}`, async () => {
+    it(`does not call a volume ready while a restore that was taken back continues, after ${reason}`, async () => {
       const { host, pass } = buildMember(reason, {}, made);
       host.isBusy = true;
       assert.equal(await pass(), reason);
@@ -77,7 +77,7 @@ describe('hostagent/volume/volume-agent', () => {
     ['as it takes it up', undefined],
     ['after a restart in between', { ...made, epoch: 2 }],
   ] as const) {
-    it(`resizes no shared volume that may still be handed on, ${when}`, async () => {
+    it(`resizes no shared volume that may still be handed over, ${when}`, async () => {
       const { host, pass, volume } = buildMember('Moving', { epoch: 2, formerMembers: ['b'] }, record);
       volume.spec.size = '1GiB';
       assert.deepEqual([await pass(), host.resizes], ['Arrived', 0]);

@@ -55,7 +55,7 @@ async function refusalOf(doing: Promise<unknown>): Promise<string> {
 }
 
 describe('daemon/authority/change-exchange', () => {
-  it('makes another authority of the same name, with a key of its own, which ends the former one in 30 days', async () => {
+  it('creates a new CA with the same name and a new key, and retires the former in 30 days', async () => {
     const { deps, clock, authority } = await buildWorld();
     const { step, endsAt, newCert, formerCert, keys } = await beginRotation(deps, undefined, signal);
     assert.equal(step, 'Trusted');
@@ -67,7 +67,7 @@ describe('daemon/authority/change-exchange', () => {
     assert.equal(keys?.former, authority.keyPem);
   });
 
-  it('goes on with the one that there is, and changes its date when that is asked for', async () => {
+  it('continues an existing rotation, and changes its date on request', async () => {
     const { deps, clock, advance } = await buildWorld();
     const first = await beginRotation(deps, undefined, signal);
     assert.deepEqual(await beginRotation(deps, undefined, signal), first);
@@ -77,7 +77,7 @@ describe('daemon/authority/change-exchange', () => {
     assert(Date.parse(hurried.endsAt) <= clock.now());
   });
 
-  it('drops the keys when it has finished, and begins another one only from the authority that there is', async () => {
+  it('drops the keys when it has finished, and starts a new rotation only from the current CA', async () => {
     const { deps, read, advance } = await buildWorld();
     await beginRotation(deps, 0, signal);
     for (const move of ['Signing', 'Ended'] as const) await advance(move);
@@ -93,7 +93,7 @@ describe('daemon/authority/change-exchange', () => {
     assert.equal((await beginRotation(followed, 0, signal)).formerCert, newCert);
   });
 
-  it('goes back from the first two steps, and from no other', async () => {
+  it('rolls back from the first two steps, and from no other', async () => {
     for (const before of [[], ['Signing']] as const) {
       const { deps, advance } = await buildWorld();
       assert.equal(await refusalOf(cancelRotation(deps, signal)), 'no CA rotation is in progress');
@@ -141,7 +141,7 @@ describe('daemon/authority/change-exchange', () => {
     });
   }
 
-  it('reads what is right', () => {
+  it('parses a valid request', () => {
     const read = (body: object) => parseRotationRequest(Buffer.from(JSON.stringify(body)));
     assert.deepEqual(read({ action: 'begin' }), { action: 'begin' });
     assert.deepEqual(read({ action: 'begin', endsInSeconds: 0 }), { action: 'begin', endsInSeconds: 0 });

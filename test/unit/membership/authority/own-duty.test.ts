@@ -44,28 +44,28 @@ describe('daemon/authority: a member in an exchange', () => {
     return duty.kind === 'carry out' ? `${duty.kind} ${duty.exchange.step}` : duty.kind;
   }
 
-  it('rests where there is none, and carries out what it finds', () => {
+  it('is idle without a rotation, and performs the current step of one', () => {
     assert.equal(kindOf(undefined, undefined, former), 'rest');
     assert.equal(kindOf(open('Trusted'), undefined, former), 'carry out Trusted');
     assert.equal(kindOf(open('Ended'), open('Trusted'), former), 'carry out Ended');
   });
 
-  it('goes back where the cluster was founded anew from a copy of before', () => {
+  it('rolls back if the cluster was restored from before the rotation', () => {
     assert.equal(kindOf(undefined, open('Signing'), next), 'carry out Canceled');
   });
 
-  it('finishes what it was cut short in, with what it has itself', () => {
+  it('finishes an interrupted step from its local files', () => {
     assert.equal(kindOf(finished('Ended'), open('Signing'), next), 'carry out Ended');
     assert.equal(kindOf(finished('Canceled'), open('Signing'), next), 'carry out Canceled');
   });
 
-  it('rests when it has the one that was agreed upon, renewed or not', async () => {
+  it('is idle once it has the agreed CA, renewed or not', async () => {
     assert.equal(kindOf(finished('Ended'), undefined, next), 'rest');
     assert.equal(kindOf(finished('Ended'), undefined, await found(next.keyPem)), 'rest');
     assert.equal(kindOf(finished('Canceled'), undefined, former), 'rest');
   });
 
-  it('says that it has missed it when nobody has the key for it any more', () => {
+  it('reports a missed rotation once the new key is no longer stored', () => {
     const duty = planOwnDuty(finished('Ended'), undefined, former.certPem);
     assert(duty.kind === 'missed');
     assert.match(duty.problem, /remove this member, and join its host again/);

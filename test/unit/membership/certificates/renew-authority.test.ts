@@ -39,7 +39,7 @@ describe('daemon/certificates/renew-authority', () => {
     assert.equal(await published(clusterApi), undefined);
   });
 
-  it('makes another one over the same key, under the same name, which vouches for what was signed before', async () => {
+  it('renews the CA with the same key and name, so that earlier certificates stay valid', async () => {
     const clusterApi = new MemoryClusterApi();
     const own = await found(9.5);
     const publicKeyPem = publicKeyPemOf(createPrivateKeyPem());
@@ -51,7 +51,7 @@ describe('daemon/certificates/renew-authority', () => {
     assert(old.checkIssued(renewed) && old.verify(renewed.publicKey));
   });
 
-  it('takes what another member has made, also when that was off for years', async () => {
+  it('adopts a CA certificate that another member has renewed, also after years offline', async () => {
     const clusterApi = new MemoryClusterApi();
     for (const years of [9.5, 11]) {
       const own = await found(years, first.keyPem);
@@ -62,7 +62,7 @@ describe('daemon/certificates/renew-authority', () => {
     assert.equal(await renewAuthority(await found(9.2, first.keyPem), { clusterApi, clock }, signal), made);
   });
 
-  it('agrees on one when several members make one at once', async () => {
+  it('converges on one certificate if several members renew at once', async () => {
     const clusterApi = new MemoryClusterApi();
     const deps = { clusterApi, clock };
     const all = await Promise.all([1, 2, 3].map(() => renewAuthority(first, deps, signal)));
@@ -70,7 +70,7 @@ describe('daemon/certificates/renew-authority', () => {
     assert.equal(all[0], await published(clusterApi));
   });
 
-  it('takes nothing that is not over its own key, and replaces it', async () => {
+  it('replaces a certificate that is not for its own key', async () => {
     for (const offered of ['rubbish', (await found(0)).certPem]) {
       const clusterApi = new MemoryClusterApi();
       const object = {

@@ -49,7 +49,7 @@ function trusting(authority: KeyedCertificate, ...others: readonly KeyedCertific
 }
 
 describe('daemon/certificates/renew-users', () => {
-  it('signs a certificate anew in its last 90 days, and after its end, for the same key, name and groups', async () => {
+  it('signs a certificate again in its last 90 days, and after its end, for the same key, name and groups', async () => {
     const authority = await found();
     for (const years of [9.9, 11]) {
       const file = await buildFile(authority, years);
@@ -65,7 +65,7 @@ describe('daemon/certificates/renew-users', () => {
     }
   });
 
-  it('signs anew what another authority has signed that is exchanged for this one', async () => {
+  it('signs certificates of the former CA again during a rotation', async () => {
     const [former, next] = [await found(), await found()];
     const file = await buildFile(former, 1);
     const renewed = await withRenewedUsers(file, trusting(next, former), nowMs);
@@ -75,7 +75,7 @@ describe('daemon/certificates/renew-users', () => {
     assert.equal(await withRenewedUsers(renewed ?? {}, trusting(next, former), nowMs), undefined);
   });
 
-  it('leaves alone what is good, is of another authority, or belongs to an Identity', async () => {
+  it('leaves alone what is good, is of another CA, or belongs to an Identity', async () => {
     const authority = await found();
     const files = [
       await buildFile(authority, 1),

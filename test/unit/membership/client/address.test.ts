@@ -22,7 +22,7 @@ describe('daemon/address', () => {
     });
   }
 
-  it('knows where nobody can be reached', () => {
+  it('recognizes addresses that cannot be connected to', () => {
     assert.deepEqual(['::', '0.0.0.0', '192.0.2.1'].map(isWildcard), [true, true, false]);
   });
 });

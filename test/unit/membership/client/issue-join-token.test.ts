@@ -42,7 +42,7 @@ describe('runtime/issue-join-token', () => {
   });
 
   for (const turns of [0, 1, 2, 3, 4, 5, 6])
-    it(`lets the token of a person stand against that of the controller, which is ${turns} turns later`, async () => {
+    it(`keeps a user's token against one that the controller writes ${turns} turns later`, async () => {
       const [clusterApi, { signal }] = [new MemoryClusterApi(), new AbortController()];
       const caPem = await createAuthority('test', createPrivateKeyPem(), Date.now());
       const deps = { clusterApi, caPem, clock: new FakeClock(Date.now()) };

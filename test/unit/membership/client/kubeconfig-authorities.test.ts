@@ -20,7 +20,7 @@ const file = (...authorities: readonly string[]): TrustingKubeconfig => ({
   'current-context': 'here',
 });
 
-describe('runtime: authorities of a kubeconfig', () => {
+describe('runtime: CAs of a kubeconfig', () => {
   it('adds an anchor after the cluster, at every entry of the cluster and at no other', () => {
     assert.deepEqual(withAuthorities(file('own'), { anchorPem: pem('anchor') }), file('own', 'anchor'));
   });
@@ -30,17 +30,17 @@ describe('runtime: authorities of a kubeconfig', () => {
     assert.deepEqual(withAuthorities(file('own', 'old'), {}), file('own'));
   });
 
-  it('names another authority of the cluster', () => {
+  it("replaces the cluster's CA", () => {
     const authorities = { clusterPems: [pem('next')], anchorPem: pem('anchor') };
     assert.deepEqual(withAuthorities(file('own', 'anchor'), authorities), file('next', 'anchor'));
   });
 
-  it('names another one beside whoever else is trusted', () => {
+  it("replaces the cluster's CA, and keeps the other trust anchors", () => {
     const authorities = { clusterPems: [pem('next')], keepsOthers: true };
     assert.deepEqual(withAuthorities(file('own', 'anchor'), authorities), file('next', 'anchor'));
   });
 
-  it('keeps both authorities of a cluster beside another anchor, while one is exchanged for the other', async () => {
+  it('keeps both CAs of a cluster beside another anchor during a rotation', async () => {
     const [former, next, anchor] = await Promise.all(
       ['c1', 'c1', 'company'].map((name) =>
         createAuthority(name, createPrivateKeyPem(), Date.UTC(2026, 0, 1)),

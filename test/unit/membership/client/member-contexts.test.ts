@@ -46,7 +46,7 @@ describe('withMemberContexts', () => {
     assert.equal(withMemberContexts(changed, { members: [n1, n2], virtualServer: undefined }), undefined);
   });
 
-  it('takes members away that are gone, and the current context to one that is there', () => {
+  it('removes the contexts of departed members, and switches to an existing one', () => {
     const file = fileOf({ muster: n1.server, 'muster-n1': n1.server, 'muster-n2': n2.server }, 'muster-n1');
     const changed = withMemberContexts(file, { members: [n2], virtualServer: undefined });
     assert.deepEqual(serversOf(changed), { muster: n2.server, 'muster-n2': n2.server });

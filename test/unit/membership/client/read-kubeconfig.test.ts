@@ -38,7 +38,7 @@ describe('membership/client/read-kubeconfig', () => {
   const read = (...names: readonly string[]) =>
     readKubeconfigAccess(names.map((name) => path.resolve(directory, name)));
 
-  it('takes from several files what the first one of them says, and paths from where they stand', () => {
+  it('merges several files with the first winning, and resolves paths relative to each', () => {
     assert.deepEqual(read('/dev/null', 'clusters', 'users', 'other'), {
       namespace: 'team-a',
       endpoints: [{ server: 'https://first:8443', caPem: 'one', certPem: 'own', token: 'secret' }],

@@ -48,14 +48,14 @@ function start() {
 }
 
 describe('reconcileEssentials', () => {
-  it('rests while nothing is written', async () => {
+  it('is idle while nothing is written', async () => {
     const { seen, pass, end } = start();
     await pass(10);
     await end();
     assert.equal(seen.syncs, 1);
   });
 
-  it('puts back what somebody has deleted', async () => {
+  it('puts back what a user has deleted', async () => {
     const { clusterApi, store, pass, end } = start();
     await pass(2);
     await clusterApi.delete(namespaces, { name: 'default' }, {});
@@ -65,7 +65,7 @@ describe('reconcileEssentials', () => {
     assert.ok(await clusterApi.get(namespaces, { name: 'default' }));
   });
 
-  it('makes the Member of a peer whose join was cut short', async () => {
+  it('makes the Member of a peer whose join was interrupted', async () => {
     const { clusterApi, store, peers, pass, end } = start();
     await pass(2);
     peers.push({ id: '2', name: 'n2', address: 'n2:8443', publicKeySha256: 'aa', failureDomain: 0 });
@@ -86,7 +86,7 @@ describe('reconcileEssentials', () => {
     assert.ok(await clusterApi.get(namespaces, { name: 'default' }));
   });
 
-  it('takes tokens away that grow old while nothing else happens', async () => {
+  it('removes expired tokens without any other event', async () => {
     const { clock, clusterApi, pass, end } = start();
     const expiresAt = new Date(clock.now() + 5 * 60_000).toISOString();
     const token = buildJoinTokenSecret({ memberName: 'n2', secretSha256: 'aa', expiresAt });

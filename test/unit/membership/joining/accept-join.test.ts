@@ -124,7 +124,7 @@ describe('daemon/join/accept-join', () => {
     assert.match(await refusalOf(join(deps, request)), /^403 .*the key of a member that was removed/);
   });
 
-  it('burns an expired token', async () => {
+  it('deletes an expired token', async () => {
     const { deps, clock, clusterApi, request } = await buildWorld();
     await clock.advance(3 * 3_600_000);
     assert.match(await refusalOf(join(deps, request)), /^403 .*expired at 2026-01-01T03:00:00Z/);

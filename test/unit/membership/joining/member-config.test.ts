@@ -67,7 +67,7 @@ describe('daemon/join/member-config', () => {
     ['an empty value', entry({ value: '' }), /the "source" of storage pool "local" is empty/],
   ];
   for (const [name, given, want] of problems) {
-    it(`judges ${name}`, () => {
+    it(`evaluates ${name}`, () => {
       const problem = findMemberConfigProblem([given], targets);
       if (want === undefined) assert.equal(problem, undefined);
       else assert.match(problem ?? '', want);
@@ -96,7 +96,7 @@ describe('daemon/join/member-config', () => {
     assert.deepEqual(poolMembersWith(pool, 'n1', [entry()]), [{ name: 'n1', source: '/srv/b' }]);
   });
 
-  it('writes down what hosts answer that join at the same time', async () => {
+  it('records the settings of hosts that join concurrently', async () => {
     const clusterApi = new MemoryClusterApi();
     await clusterApi.create(storagePools, buildPool('local'));
     const names = ['n2', 'n3', 'n4'];

@@ -12,7 +12,7 @@ describe('membership/links/link-route', () => {
   const makeCertificate = async () =>
     new X509Certificate(await signOwnCertificate(createPrivateKeyPem(), 'rome', Date.now()));
 
-  it('has room for the key of a link, and no other, when strangers have taken all of theirs', async () => {
+  it("admits a link's key, and no other, when anonymous clients have used up their limit", async () => {
     const [own, other] = [await makeCertificate(), await makeCertificate()];
     const record = { peer: { fingerprint: keyFingerprint(own) } };
     const links = { answering: () => ({ link: { metadata: { name: 'rome' } }, record }) };

@@ -15,13 +15,13 @@ describe('membership/links/proxied-head', () => {
     { target: `${proxy}${proxy}${web}/exec`, path: `${proxy}${web}/exec`, verb: 'create' },
   ];
   for (const { target, path, verb } of targets) {
-    it(`takes the right to ${verb} for ${target}`, () => {
+    it(`requires the verb ${verb} for ${target}`, () => {
       const info = parseRequestInfo('GET', new URL(`https://localhost${target}`));
       assert.deepEqual([pathBehind(target), info?.verb], [path, verb]);
     });
   }
 
-  it('passes nothing on that says who asks', () => {
+  it('forwards no header that identifies the caller', () => {
     const headers = {
       authorization: 'Bearer x',
       cookie: 'a=b',

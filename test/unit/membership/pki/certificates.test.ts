@@ -53,7 +53,7 @@ describe('daemon/pki/certificates', () => {
     assert.equal(pinOfKey(new X509Certificate(certPem).publicKey), pinOfKey(createPublicKey(publicKeyPem)));
   });
 
-  it('signs a person, who may not serve', async () => {
+  it('signs a user certificate, without server usage', async () => {
     const authority = await buildAuthority();
     const publicKeyPem = publicKeyPemOf(createPrivateKeyPem());
     const request = { user: 'admin', groups: ['system:masters', 'ops'], publicKeyPem };
@@ -62,7 +62,7 @@ describe('daemon/pki/certificates', () => {
     assert.deepEqual([certificate.keyUsage, certificate.ca], [[clientAuth], false]);
   });
 
-  it('lets a host show that it holds a key before anybody vouches for it', async () => {
+  it('creates a self-signed certificate with which a host proves its key', async () => {
     const keyPem = createPrivateKeyPem();
     const certPem = await signOwnCertificate(keyPem, 'n2', nowMs);
     assert.equal(

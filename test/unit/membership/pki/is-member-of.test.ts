@@ -4,7 +4,7 @@ import { isMemberOf } from '../../../../src/membership/pki/is-member-of.ts';
 import { createTestPki } from '../../../support/certificates.ts';
 
 describe('daemon/pki/is-member-of', () => {
-  it('knows a member by the signature of an authority that counts, at the time when it is asked', async () => {
+  it('recognizes a member by a currently trusted CA', async () => {
     const [former, next] = [await createTestPki(), await createTestPki()];
     const held = { authorities: [former.caPem] };
     const isMember = isMemberOf({ authorities: () => held.authorities });
@@ -16,7 +16,7 @@ describe('daemon/pki/is-member-of', () => {
     assert.equal(isMember(person), false);
   });
 
-  it('knows it by its key where nobody that it knows vouches for it', async () => {
+  it('recognizes a member by its key if no trusted CA has signed it', async () => {
     const [own, elsewhere] = [await createTestPki(), await createTestPki()];
     const known = await elsewhere.issueMember('n1');
     const isMember = isMemberOf({

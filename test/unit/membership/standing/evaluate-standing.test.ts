@@ -58,7 +58,7 @@ describe('daemon/standing/judge-standing', () => {
     });
   }
 
-  it('may make clean what left in order, and nothing else', () => {
+  it('resets only a host that was removed gracefully', () => {
     const tombstone = { ...peer('7', 'k'), reason: 'removed' } as const;
     const evaluate = (found: typeof tombstone & { readonly isReleased?: true }) =>
       isReleased('7', { findTombstone: () => found });

@@ -4,7 +4,7 @@ import { createAttemptLimit } from '../../../../src/membership/trust/attempt-lim
 describe('daemon/trust: limit of attempts', () => {
   const clock = { nowMs: 0, monotonicMs: () => clock.nowMs };
 
-  it('lets an address be wrong three times, and then makes it wait ever longer', () => {
+  it('allows an address three failures, and then backs off', () => {
     const limit = createAttemptLimit(clock);
     for (let tries = 0; tries < 3; tries += 1) {
       assert.equal(limit.waitMs('a'), 0);

@@ -89,7 +89,7 @@ describe('reconcilers/ceph: monitors', () => {
 
   const seat = { name: 'a', member: 'a', address: 'ip-a' };
 
-  it('get another keeper when one has had no answer', async () => {
+  it('get another administering member if the current one gets no response', async () => {
     const seats = [seat, { name: 'b', member: 'b', address: 'ip-b' }];
     const draft = buildCeph({
       status: { founded: true, keeper: 'a', monitors: seats, report: { by: 'a', problem: 'silence' } },
@@ -99,7 +99,7 @@ describe('reconcilers/ceph: monitors', () => {
     assert.equal(draft.status.keeper, 'b');
   });
 
-  it('are never founded again', async () => {
+  it('are never bootstrapped a second time', async () => {
     const draft = buildCeph({ status: { founded: true, keeper: 'a', monitors: [seat] } });
     await runStep(monitors, draft, depsOf({ listMembers: () => [member('b')] }));
     assert.deepEqual([draft.status.monitors, draft.status.keeper], [[seat], undefined]);
@@ -141,7 +141,7 @@ describe('reconcilers/ceph: restarts', () => {
       assert.equal(draft.status.restart, want);
     });
 
-  it('none while a host is being updated', async () => {
+  it('restarts no daemon while a host is being updated', async () => {
     const draft = buildCeph({ status: { restart: 'osd.0' } });
     const all = [
       member('a', { daemons: daemonsOf('osd.0:Outdated') }),
@@ -198,7 +198,7 @@ describe('reconcilers/ceph: conditions', () => {
         assert.match(await runStep(step, draft, depsOf({ listDisks })), wants[at] ?? /./);
     });
 
-  it('repeats what members complain of', async () => {
+  it('includes the problems that members report', async () => {
     const all = [
       member('a', { message: 'no key', daemons: [{ name: 'mgr.a', state: 'Failed', message: 'boom' }] }),
     ];

@@ -169,7 +169,7 @@ describe('reconcilers/cluster/ca-rotation', () => {
     return { made, reason, status, message };
   }
 
-  it('says nothing where the authority was never exchanged', async () => {
+  it('reports nothing if the CA was never rotated', async () => {
     assert.deepEqual(await run(undefined, ['n1:-']), {
       made: [],
       reason: 'NeverExchanged',
@@ -178,7 +178,7 @@ describe('reconcilers/cluster/ca-rotation', () => {
     });
   });
 
-  it('says the step, who is missing, and until when the former one counts', async () => {
+  it('reports the step, the missing members, and when the former CA expires', async () => {
     const { made, reason, status, message } = await run(view('Trusted'), ['n1:Trusted', 'n2:-', 'n3:-!']);
     assert.deepEqual([made, reason, status], [[], 'Trusted', 'False']);
     assert.match(
@@ -188,7 +188,7 @@ describe('reconcilers/cluster/ca-rotation', () => {
     assert(message.includes(id));
   });
 
-  it('goes on, and says how it has ended', async () => {
+  it('advances the rotation, and reports its result', async () => {
     assert.deepEqual((await run(view('Trusted'), ['n1:Trusted'])).made, ['Signing']);
     const done = await run(view('Ended', { finishedAt: past }), ['n1:Ended']);
     assert.deepEqual([done.made, done.reason, done.status], [[], 'Exchanged', 'True']);

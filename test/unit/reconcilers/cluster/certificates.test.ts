@@ -21,7 +21,7 @@ describe('reconcilers/cluster/certificates', () => {
   const member = (name: string, ...conditions: readonly ReturnType<typeof buildCondition>[]) =>
     buildMember(name, { status: { conditions: [...conditions] } });
 
-  it('is content while nobody complains', async () => {
+  it('reports no problem while no member does', async () => {
     const fine = buildCondition('CertificateValid', { status: 'True' });
     const outcome = await certificates.run(
       cluster,
@@ -31,7 +31,7 @@ describe('reconcilers/cluster/certificates', () => {
     assert.equal(outcome.kind, 'settled');
   });
 
-  it('names every member of a trouble, and each trouble once', async () => {
+  it('names every member with a problem, and each problem once', async () => {
     const listMembers = () => [member('n1', expiring), member('n2'), member('n3', expiring)];
     const outcome = await certificates.run(cluster, { listMembers }, signal);
     assert.deepEqual(outcome, {

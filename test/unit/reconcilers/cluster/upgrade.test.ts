@@ -192,7 +192,7 @@ describe('reconcilers: an upgrade of the hosts', () => {
       assert.match(words.filter(Boolean).join(' '), want);
     });
 
-  it('takes the order back when it is cancelled, and leaves the member evacuated', () => {
+  it('withdraws the update request when it is cancelled, and leaves the member evacuated', () => {
     const plan = planUpgrade(
       buildCluster(undefined, { member: 'b', step: 'Updating' }),
       { members: [], storage: [] },

@@ -61,12 +61,12 @@ describe('reconcilers/clusterlink/link-status', () => {
     });
   }
 
-  it('forgets the estate of a cluster that has deleted the link, and so cannot take it back', () => {
+  it('forgets the failover scope of a cluster that has deleted the link', () => {
     const finding = { ...asked('Unreachable', 'Unauthenticated'), estates: [] };
     assert.equal(describeLink({ ...link, status: { estate: known } }, finding, 0).status.estate, undefined);
   });
 
-  it('has no news and changes nothing where all is as it was', () => {
+  it('records no Event and changes nothing if the state is the same', () => {
     const { status } = describeLink(link, asked('Active'), 0);
     assert.deepEqual(describeLink({ ...link, status }, asked('Active'), 60_000), {
       status,
@@ -74,7 +74,7 @@ describe('reconcilers/clusterlink/link-status', () => {
     });
   });
 
-  it('has no news of another member that fails for the same reason', () => {
+  it('records no Event for another member that fails for the same reason', () => {
     const { status } = describeLink(link, asked('Active', 'Unreachable'), 0);
     assert.equal(describeLink({ ...link, status }, asked('Unreachable', 'Active'), 0).news, undefined);
   });

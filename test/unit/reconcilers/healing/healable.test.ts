@@ -62,7 +62,7 @@ describe('reconcilers/healing/healable', () => {
     ['a copy on its own member', { standby }, {}, 'NoStandby', { ...copied, member: 'b' }],
   ];
   for (const [name, spec, facts, want, status = {}] of cases) {
-    it(`judges ${name}`, () => {
+    it(`evaluates ${name}`, () => {
       const usual = {
         isHealingOn: true,
         devices: new Map(),

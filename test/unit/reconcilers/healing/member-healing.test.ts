@@ -74,7 +74,7 @@ describe('reconcilers/healing/member-healing', () => {
     });
   }
 
-  it('counts a watchdog into the bound', () => {
+  it("adds the watchdog's timeout to the bound", () => {
     const both = [undefined, '/dev/watchdog'].map((watchdog) => buildMember('a', { spec: { watchdog } }));
     assert.deepEqual(
       both.map((member) => evaluateMember(member, usual)?.boundSeconds),
@@ -82,7 +82,7 @@ describe('reconcilers/healing/member-healing', () => {
     );
   });
 
-  it('takes a threshold below the offline threshold for that', () => {
+  it('raises a healing threshold to the offline threshold', () => {
     const cluster = {
       apiVersion: '',
       kind: '',

@@ -45,7 +45,7 @@ describe('reconcilers/healing/rescue', () => {
     );
   });
 
-  it('goes to the former member while the new one has no copy', () => {
+  it('heals on the former standby member while the new one has no copy', () => {
     const copy = { serial: 3, at: '' };
     const standby = { member: 'b', pool: 'new', former: { member: 'c', pool: 'old' }, copy };
     const web = buildInstance('web', { status: { member: 'a', standby } });

@@ -58,7 +58,7 @@ const failed = (endedAt: string, generation = 2): InstanceStatus => ({
 });
 
 describe('reconcilers/instance/move', () => {
-  it('forgets a standby copy that the source has made its disk of, and no other', async () => {
+  it('forgets only a standby copy that the source has promoted to its disk', async () => {
     for (const [member, want] of [
       ['a', undefined],
       ['c', 'c'],
@@ -251,7 +251,7 @@ describe('reconcilers/instance/move', () => {
     });
   }
 
-  it('moves a machine live if it runs and nobody wants it stopped, and waits for the word of the target', async () => {
+  it("moves a running VM live unless a stop is requested, and waits for the target's confirmation", async () => {
     const run = async (status: InstanceStatus) => {
       const draft = build('b', status);
       draft.spec.migration = { stateful: true };
@@ -311,7 +311,7 @@ describe('reconcilers/instance/move', () => {
     assert.equal(await run(ready, buildVolume('data', { member: 'b', epoch: 1 })), undefined);
   });
 
-  it('restarts a live machine with volumes only where an evacuation would stop it otherwise', async () => {
+  it('restarts a live VM with volumes only where an evacuation would stop it otherwise', async () => {
     const run = async (reason: Move['reason']) => {
       const draft = build('b', { ...at(undefined, { reason }), state: 'Running' });
       await runStep(move, draft, {
@@ -325,7 +325,7 @@ describe('reconcilers/instance/move', () => {
     assert.deepEqual(await Promise.all(reasons.map(run)), ['Copying', 'Copying', 'Failed', 'Failed']);
   });
 
-  it('lets a target try to start it before it is sent on, so that its source hears of the arrival', async () => {
+  it('lets the target try to start an instance before it moves again', async () => {
     const draft = build('b', at('Copied'));
     await runStep(move, draft, deps);
     draft.spec.placement = { member: 'c' };
@@ -342,7 +342,7 @@ describe('reconcilers/instance/move', () => {
     assert.partialDeepStrictEqual(await retryMove.run(draft, soon, neverAborted), { recheckMs: 20_000 });
   });
 
-  it('looks again when a failed move is due', async () => {
+  it('requeues when the retry of a failed move is due', async () => {
     assert.partialDeepStrictEqual(
       await retryMove.run(build('b', failed('2026-01-01T00:56:00Z')), deps, neverAborted),
       { recheckMs: 60_000 },
@@ -350,7 +350,7 @@ describe('reconcilers/instance/move', () => {
     assert.equal(await runStep(retryMove, build('a', failed(now)), deps), 'settled');
   });
 
-  it('reserves room on the target before the next instance asks for it', async () => {
+  it('reserves capacity on the target before the next instance asks for it', async () => {
     const assumed = new Map<string, string>();
     await runStep(move, build('b', {}), { ...deps, assume: (key, member) => void assumed.set(key, member) });
     assert.deepEqual([...assumed], [['default/web', 'b']]);

@@ -83,7 +83,7 @@ describe('reconcilers/instance/rename', () => {
     spec: { of: { kind: 'Instance', name: 'web' } },
   };
 
-  it('keeps what a snapshot was first taken as', () => {
+  it("keeps a snapshot's original identity", () => {
     const twice = renameSnapshot(renameSnapshot(snapshot, { name: 'shop', uid: 'new' }) ?? assert.fail(), {
       name: 'store',
       uid: 'newer',

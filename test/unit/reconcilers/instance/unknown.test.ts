@@ -14,7 +14,7 @@ describe('reconcilers/instance/unknown', () => {
     { name: 'one of which it is said', member: offline, state: 'Unknown', want: false },
   ] as const;
   for (const { name, member, want, ...known } of cases) {
-    it(`${want ? 'has to be said of' : 'leaves alone'} ${name}`, () => {
+    it(`${want ? 'marks as Unknown' : 'leaves alone'} ${name}`, () => {
       const instance = buildInstance('web', { status: { member: 'b', state: 'Running', ...known } });
       assert.equal(
         looksKnown(instance, () => member),
@@ -30,7 +30,7 @@ describe('reconcilers/instance/unknown', () => {
     );
   });
 
-  it('keeps what was known last', () => {
+  it('keeps the last known status', () => {
     const address = { interface: 'eth0', family: 'inet', address: '10.1.1.2' } as const;
     const draft = buildInstance('web', {
       status: {

@@ -107,18 +107,18 @@ describe('reconcilers/instanceset/replicas, of three', () => {
     assert.partialDeepStrictEqual((await run('0 1! 2z')).status, { replicas: 3, readyReplicas: 1 });
   });
 
-  it("leaves somebody else's instance alone", async () => {
+  it("leaves another user's instance alone", async () => {
     const [writes, outcome] = (await run('0', {}, { hasInstance: (name) => name === 'web-1' })).result;
     assert.equal(writes, '+2');
     assert.match(outcome ?? '', /^waiting: NameTaken: instance web-1 does not belong to this set/);
   });
 
-  it('says what a quota refuses', async () => {
+  it('reports what a quota refuses', async () => {
     const write = () => Promise.reject(apiError('Forbidden', 'exceeded quota'));
     assert.deepEqual((await run('0', {}, { write })).result, ['', 'waiting: Refused: exceeded quota']);
   });
 
-  it('knows a template again, in any order of keys and in any release', () => {
+  it('hashes a template alike in any key order and any release', () => {
     for (const spec of [
       { image: 'a', running: true },
       { running: true, image: 'a' },
@@ -161,7 +161,7 @@ describe('reconcilers/instanceset/replicas, beside others', () => {
     assert.deepEqual(result, ['', 'waiting: Waiting: web-2: waiting for the evacuation of member a']);
   });
 
-  it('goes on past a replica that serves although its move is refused', async () => {
+  it('continues past a replica that serves although its move is refused', async () => {
     const conditions = [
       buildCondition('Ready', { status: 'False', reason: 'CannotMove' }),
       buildCondition('Serving'),

@@ -144,7 +144,7 @@ describe('reconcilers/maintenance/plan-member', () => {
     it(name, () => assert.equal(describeEntries(plan(a, [buildRunning('web', instance)], deps)), want));
   }
 
-  it('keeps the first home of one that is evacuated again', () => {
+  it('keeps the original member of an instance that is evacuated again', () => {
     const [entry] = plan(evacuated, [
       buildRunning('web', { status: { epoch: 2, evacuation: { ...held, from: 'c' } } }),
     ]);
@@ -159,7 +159,7 @@ describe('reconcilers/maintenance/plan-member', () => {
     assert.equal(describeEntries(plan(evacuated, [...slow, ...others]).slice(8)), 'due Move b; due Move b');
   });
 
-  it('waits for no move of a deleted instance, which a finalizer may keep for ever', () => {
+  it('waits for no move of a deleted instance, which a finalizer may keep forever', () => {
     const deleted = buildRunning('web', {
       deletionTimestamp: '2026-01-01T00:00:00Z',
       status: { move: copying },

@@ -100,7 +100,7 @@ describe('reconcilers/maintenance/rebalance', () => {
     });
   }
 
-  it('comes to rest, also without a cool-down', () => {
+  it('converges, also without a cooldown', () => {
     fc.assert(
       fc.property(fc.array(fc.nat(8), { maxLength: 10 }), (sizes) => {
         const eager = set({ thresholdPercent: 1, minimumGainPercent: 0 });
@@ -115,14 +115,14 @@ describe('reconcilers/maintenance/rebalance', () => {
     );
   });
 
-  it('waits for the hold time, which a break and a round begin anew', () => {
+  it('waits for the hold time, which restarts after a break and after each round', () => {
     assert.deepEqual(evaluateHold(undefined, true, 5_000, 10), { isDue: false, sinceMs: 5_000 });
     assert.deepEqual(evaluateHold(5_000, true, 14_000, 10), { isDue: false, sinceMs: 5_000 });
     assert.deepEqual(evaluateHold(5_000, false, 15_000, 10), { isDue: false });
     assert.deepEqual(evaluateHold(5_000, true, 15_000, 10), { isDue: true });
   });
 
-  it('looks past a member with hundreds that are too small to gain', () => {
+  it('skips a member with hundreds of instances that are too small to help', () => {
     const instances = [...build(Array<number>(300).fill(0)), ...build([3, 3], { status: { member: 'b' } })];
     const [entry] = planRebalance(buildMaintenanceDeps([...members, buildMember('c')], instances));
     assert.deepEqual([entry?.instance.status?.member, entry?.to], ['b', 'c']);

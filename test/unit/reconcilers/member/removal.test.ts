@@ -136,7 +136,7 @@ describe('reconcilers/member/removal', () => {
     });
   }
 
-  it('leaves room for the requests of others, however many instances go', async () => {
+  it('limits its concurrent requests, however many instances are deleted', async () => {
     const instances = Array.from({ length: 1_000 }, (_, index) => `d/${index}`);
     const deleted: string[] = [];
     const atOnce = { now: 0, most: 0 };

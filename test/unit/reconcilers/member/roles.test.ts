@@ -259,7 +259,7 @@ describe('reconcilers/member/roles', () => {
     );
   });
 
-  it('never counts fewer voters that stay for one that stops', () => {
+  it('never reduces the remaining voters because one stops', () => {
     const someLeave = fc.tuple(world, fc.array(fc.boolean(), { minLength: 50, maxLength: 50 }));
     fc.assert(
       fc.property(someLeave, targets, ([holders, leaves], wanted) => {

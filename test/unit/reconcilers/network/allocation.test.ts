@@ -27,7 +27,7 @@ describe('reconcilers/network/allocation', () => {
     assert.deepEqual(network.status, { ipv4Address: first, ipv6Address: undefined });
   });
 
-  it('keeps what it chose, also when another network says the same', async () => {
+  it('keeps its subnet although another network asks for the same', async () => {
     const network = buildNetwork('lan', { status: { ipv4Address: '10.1.2.1/24' } });
     assert.equal(
       await allocate(network, [buildNetwork('dmz', { spec: { ipv4: { address: '10.1.2.1/24' } } })]),
@@ -196,7 +196,7 @@ describe('reconcilers/network/allocation', () => {
       });
     }
 
-    it('chooses another where that is left to us', async () => {
+    it('chooses another subnet if it is automatic', async () => {
       const lan = buildNetwork('lan', { ...younger, status: { ipv4Address: first } });
       await allocate(lan, [buildNetwork('good', { ...older, ...has(first) })]);
       assert.notEqual(lan.status.ipv4Address ?? first, first);
@@ -212,7 +212,7 @@ describe('reconcilers/network/allocation', () => {
     assert.equal(network.status.ipv4Address, undefined);
   });
 
-  it('says when nothing is free', async () => {
+  it('reports when nothing is free', async () => {
     const want = 'blocked: NoFreeSubnet: no subnet of 10.0.0.0/8 is free; set one in spec.ipv4.address';
     assert.equal(await allocate(buildNetwork('lan'), [], ['10.0.0.0/8']), want);
   });

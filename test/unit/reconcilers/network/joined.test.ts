@@ -18,7 +18,7 @@ const addressesOf = ({ status }: Network) =>
   status?.nodes?.map(({ name, ipv4Address }) => `${name} ${ipv4Address ?? ''}`);
 
 describe('reconcilers/network/joined', () => {
-  it('gives members addresses from the top, around those of ports, and leaves them theirs as others come and go', async () => {
+  it('gives members stable addresses from the top of the subnet, avoiding those of ports', async () => {
     const [network, claims] = [build(), new Claims()];
     claims.add('default/port', [{ scope: 'lan', value: '10.9.0.253' }]);
     await join(network, [c, b], claims);
@@ -43,7 +43,7 @@ describe('reconcilers/network/joined', () => {
     assert.deepEqual(addressesOf(network), ['a 240.3.7.1', 'b 240.9.4.1', 'c 240.255.255.254']);
   });
 
-  it('gives no two networks one tunnel', async () => {
+  it('gives no two networks the same tunnel ID', async () => {
     const [first, second, claims] = [build(), build({}, '10.8.0.1/24', 'wan'), new Claims()];
     await join(first, [a], claims);
     await join(second, [a], claims);
@@ -54,7 +54,7 @@ describe('reconcilers/network/joined', () => {
     assert.equal(second.status.tunnelId, chosen);
   });
 
-  it('takes all away from a bridge that is joined no more', async () => {
+  it('clears the tunnel status of a bridge that no longer spans members', async () => {
     const network = build();
     await join(network, [a]);
     network.spec.bridge = {};
@@ -99,7 +99,7 @@ describe('reconcilers/network/peering', () => {
     ['does not span the members', { bridge: {}, peers: ['lan'] }, /both networks must span/],
   ];
   for (const [name, spec, want] of cases) {
-    it(`judges a peer that ${name}`, async () => {
+    it(`evaluates a peer that ${name}`, async () => {
       const network = build({ peers: ['wan'] });
       const outcome = await runStep(peering, network, {
         getNetwork: () => spec && build(spec, '10.8.0.1/24', 'wan'),

@@ -66,9 +66,9 @@ describe('reconcilers/network/desired-ports', () => {
       desired('web', buildFabric(), {}, { member: 'a', renamedTo: { name: 'www', uid: 'u' } }),
   };
   for (const [name, list] of Object.entries(without))
-    it(`asks for none ${name}`, () => assert.deepEqual(list(), []));
+    it(`requests no port ${name}`, () => assert.deepEqual(list(), []));
 
-  it('keeps it for one that is being renamed and still runs', () => {
+  it('keeps the port of an instance that is being renamed and still runs', () => {
     const status = { member: 'a', state: 'Stopping' as const, renamedTo: { name: 'www', uid: 'u' } };
     assert.equal(desired('web', buildFabric(), {}, status).length, 1);
   });
@@ -123,14 +123,14 @@ describe('reconcilers/network/port-allocation', () => {
     ['a route around a network', { ipv4Routes: ['10.9.0.0/16'] }, /RouteTaken/],
   ];
   for (const [name, nic, want] of cases) {
-    it(`judges a wish for ${name}`, async () => {
+    it(`evaluates a request for ${name}`, async () => {
       const { allocate, build } = openWorld();
       assert.match(await allocate(build('first', first)), /^settled/);
       assert.match(await allocate(build('second', nic)), want);
     });
   }
 
-  it('keeps what it holds while a new wish is refused', async () => {
+  it('keeps its address while a new request is refused', async () => {
     const { allocate, build } = openWorld();
     const port = build('web', { ipv4Address: '10.9.0.3' });
     await allocate(port);
@@ -139,7 +139,7 @@ describe('reconcilers/network/port-allocation', () => {
     assert.equal(port.status.ipv4Address, '10.9.0.3');
   });
 
-  it('parts two that were stored with the same address', async () => {
+  it('separates two ports that were stored with the same address', async () => {
     const { allocate, build, claims } = openWorld();
     const ports = ['a', 'b'].map((name) => ({ ...build(name), status: { ipv4Address: '10.9.0.2' } }));
     for (const port of ports) claims.set(`default/${port.metadata.name}`, claimsOfPort(port));

@@ -33,7 +33,7 @@ describe('reconcilers/network/readiness', () => {
     });
   }
 
-  it('says that it has no parent, where waiting would not end', async () => {
+  it('reports a missing parent instead of waiting forever', async () => {
     const lan = { ...buildNetwork('lan', { type: 'macvlan' }), status: {} };
     const outcome = await readiness.run(lan, { listOnlineMembers: () => ['m1'] }, neverAborted);
     assert.match(JSON.stringify(outcome), /NoParent.*spec\.parent.*"isStalled":true/);

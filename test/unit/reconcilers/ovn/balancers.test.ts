@@ -5,7 +5,7 @@ import type { LogicalNetwork } from '../../../../src/reconcilers/ovn/logical-net
 import { buildNetwork } from '../../../support/build-objects.ts';
 
 describe('reconcilers/ovn/balancers', () => {
-  it('leaves out what one namespace has too much of, and nothing of another', () => {
+  it("omits the load balancers above one namespace's limit, and none of another", () => {
     const targets = Array.from({ length: 100 }, (_, index) => ({
       nic: `${index}`,
       address: `10.1.0.${index}`,

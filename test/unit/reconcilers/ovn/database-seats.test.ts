@@ -71,7 +71,7 @@ describe('reconcilers/ovn/database-seats', () => {
     });
   }
 
-  it('lets a founder found once, and follows a member that is renamed', () => {
+  it('lets one member bootstrap the databases once, and follows a renamed member', () => {
     const seats = [{ ...seatOf('a'), member: 'old', isFounder: true }];
     const plan = planSeats({
       seats,

@@ -29,11 +29,11 @@ describe('reconcilers/ovn/plan-transaction', () => {
   });
   const where = (uuid: string) => [['_uuid', '==', ['uuid', uuid]]];
 
-  it('does nothing where the database only spells it differently', () => {
+  it('does nothing if the database differs only in notation', () => {
     assert.deepEqual(planTransaction([...wanted, port], [foundSwitch(['uuid', 'P']), foundPort], {}), []);
   });
 
-  it('inserts with the marks, and refers to what it inserts', () => {
+  it('inserts rows with ownership markers, and refers to them', () => {
     const [update, insert] = planTransaction(wanted, [foundSwitch(['set', []])], { owner: 'me' });
     assert.deepEqual(update, {
       op: 'update',
@@ -47,7 +47,7 @@ describe('reconcilers/ovn/plan-transaction', () => {
     );
   });
 
-  it('deletes the second of two with one key, and what refers to it lets go', () => {
+  it('deletes a duplicate row, and the references to it', () => {
     const found = [foundSwitch(['uuid', 'Q']), { ...foundPort, uuid: 'Q' }, foundPort];
     assert.deepEqual(planTransaction(wanted, found, {}), [
       { op: 'delete', table: 'Logical_Switch_Port', where: where('Q') },

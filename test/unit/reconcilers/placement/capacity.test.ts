@@ -3,7 +3,7 @@ import { buildInstance, buildVolume } from '../../../support/build-objects.ts';
 import { buildHost, createPlacementWorld } from '../../../support/controllers/placement-world.ts';
 
 describe('reconcilers/placement/capacity', () => {
-  it('counts the room of a shared pool once for all members, and asks for none when a disk is in it', () => {
+  it('counts the capacity of a shared pool once for all members, and asks for none when a disk is in it', () => {
     const world = createPlacementWorld([buildHost('a'), buildHost('b')]);
     world.storagePools.put({
       ...(world.storagePools.get('local') ?? assert.fail()),
@@ -21,7 +21,7 @@ describe('reconcilers/placement/capacity', () => {
     assert.equal(world.findPlace(made, { reason: 'healing' }).kind, 'found');
   });
 
-  it('counts a volume that goes along, once', () => {
+  it('counts a volume that moves with its instance once', () => {
     const world = createPlacementWorld([buildHost('a'), buildHost('b')]);
     const devices = { data: { type: 'disk', disk: { path: '/srv', volume: 'data' } } } as const;
     const web = buildInstance('web', { spec: { devices }, status: { member: 'a' } });

@@ -103,14 +103,14 @@ function checkEachDecision(
 describe('reconcilers/placement: properties', function () {
   this.timeout(60_000);
 
-  it('never breaks what is strict, and refuses only when every member would', () => {
+  it('never violates a strict rule, and refuses only if every member would', () => {
     checkEachDecision((scene, placed, guest, chosen) => {
       const allowed = scene.hosts.filter((host) => evaluate(scene, placed, guest, host).isAllowed);
       assert.ok(chosen === undefined ? allowed.length === 0 : allowed.includes(chosen));
     });
   });
 
-  it('breaks what is permissive only when it must, and as little as it can', () => {
+  it('violates a permissive rule only if it must, and minimally', () => {
     checkEachDecision((scene, placed, guest, chosen) => {
       if (chosen === undefined) return;
       const allowed = scene.hosts
@@ -151,7 +151,7 @@ describe('reconcilers/placement: properties', function () {
     });
   });
 
-  it('draws lots fairly', () => {
+  it('breaks ties evenly', () => {
     const { findPlace } = createPlacementWorld(['n1', 'n2', 'n3'].map((name) => buildHost(name)));
     const places = Array.from({ length: 900 }, (_, index) =>
       findPlace(buildInstance(`i${index}`), { reason: 'new' }),

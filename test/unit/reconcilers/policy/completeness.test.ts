@@ -32,7 +32,7 @@ describe('reconcilers/policy/completeness', () => {
     });
   }
 
-  it('names the entry of a set that is no address', async () => {
+  it('names an invalid entry of an address set', async () => {
     const all = [...sets, { ...buildAddressSet('shop/empty', []), spec: {} }];
     const outcomes = await Promise.all(
       all.map((set) => runStep(addressSetReady, { ...set, status: {} }, undefined)),

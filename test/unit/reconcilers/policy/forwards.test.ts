@@ -119,7 +119,7 @@ describe('reconcilers/policy/acceptance', () => {
     });
   }
 
-  it('serves other ports on an address of a member only once they are judged', async () => {
+  it('serves other ports on an address of a member only once they are validated', async () => {
     const countServed = async (listenAddress: string, generation: number) => {
       const draft = forward('shop/m', { ...web, listenAddress });
       const { reason = 'Accepted' } = await acceptance.run(

@@ -70,7 +70,7 @@ describe('reconcilers/snapshot/due', () => {
     });
   }
 
-  it('is named by its minute, and expires as the instance says', () => {
+  it("is named after its minute, and has the instance's expiry", () => {
     const { metadata, spec } = buildScheduled(build({ ...daily, expiry: '7d' }), at('03:00:00'));
     assert.deepEqual(
       [metadata.name, metadata.namespace, spec],

@@ -65,7 +65,7 @@ describe('reconcilers/snapshot', () => {
     });
   }
 
-  it('is tied to its instance and held, before any host has it', async () => {
+  it('gets its owner and finalizer before any host takes it', async () => {
     const draft = build();
     for (let pass = 0; pass < 2; pass += 1) {
       await held.run(draft, { ...find({}), hasMember: () => true }, signal);

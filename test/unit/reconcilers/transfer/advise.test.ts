@@ -12,5 +12,5 @@ describe('reconcilers/transfer/advise', () => {
     ['a name that would add to the command', 'User "system:link:a --group=b" cannot get', /^$/],
   ] as const;
   for (const [what, message, want] of cases)
-    it(`judges ${what}`, () => assert.match(adviseOnRights(message, 'shop') ?? '', want));
+    it(`evaluates ${what}`, () => assert.match(adviseOnRights(message, 'shop') ?? '', want));
 });

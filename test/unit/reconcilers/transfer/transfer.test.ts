@@ -96,7 +96,7 @@ describe('reconcilers/transfer', () => {
     });
   }
 
-  it('gives a volume the size of its original, and nothing that names a place there', () => {
+  it('gives a volume the size of its original, and none of its placement', () => {
     const original = buildVolume('data', {}, '2GiB');
     Object.assign(original.spec, {
       pool: 'fast',
@@ -134,7 +134,7 @@ describe('reconcilers/transfer', () => {
     ['Move', buildVolume('common'), /also used by instance db/],
   ];
   for (const [mode, original, want] of originals) {
-    it(`judges the original ${original.metadata.name} of a ${mode ?? ''}: ${want.source}`, () => {
+    it(`evaluates the original ${original.metadata.name} of a ${mode ?? ''}: ${want.source}`, () => {
       assert.match(evaluateOriginal({ of, mode }, original, origin) ?? '', want);
     });
   }
@@ -153,7 +153,7 @@ describe('reconcilers/transfer', () => {
     ['Replicate', web({ spec: { hold: 'h' } }), /held by another/],
   ];
   for (const [mode, copy, want] of existing) {
-    it(`judges what a ${mode ?? 'Copy'} finds there: ${want.source}`, () => {
+    it(`evaluates what a ${mode ?? 'Copy'} finds there: ${want.source}`, () => {
       assert.match(evaluateExisting({ of, mode }, web(), copy) ?? '', want);
     });
   }
@@ -172,9 +172,9 @@ describe('reconcilers/transfer', () => {
     ['running', { status: { ...stopped, conditions: [buildCondition('Running')] } }, false],
   ];
   for (const [name, differences, want] of rests)
-    it(`knows whether one is at rest that is ${name}`, () => assert.equal(isAtRest(web(differences)), want));
+    it(`decides whether an instance is stopped that is ${name}`, () => assert.equal(isAtRest(web(differences)), want));
 
-  it('lists only the snapshots that people would miss', () => {
+  it("lists only the users' snapshots", () => {
     const build = (name: string, { spec, status, ...metadata }: Differences<Snapshot> = {}): Snapshot => ({
       apiVersion: 'v',
       kind: 'Snapshot',
@@ -212,7 +212,7 @@ describe('reconcilers/transfer', () => {
     assert.notEqual(digestOf('a', 'bc'), digestOf('ab', 'c'));
   });
 
-  it('gives two snapshots that ask for one name a name each, for good', () => {
+  it('gives two snapshots with the same name distinct, stable names', () => {
     const build = (name: string, from?: string): Snapshot => ({
       apiVersion: 'muster.dev/v1alpha1',
       kind: 'Snapshot',

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { waitFor } from '../../../../scripts/demo/wait-until-ready.ts';
 
 describe('scripts/demo/wait-until-ready', () => {
-  it('looks no more once it is interrupted', async () => {
+  it('stops polling once it is interrupted', async () => {
     const interrupt = new AbortController();
     const look = () => {
       const result = interrupt.signal.aborted ? 'looked again' : undefined;

@@ -9,7 +9,7 @@ import type { KindDefinition, Schema } from '../../../../scripts/generate/kind-d
 import { root } from '../../../../scripts/root.ts';
 
 describe('scripts/generate', () => {
-  it('finds the generated types as the definitions give them', async () => {
+  it('finds the generated types up to date with the CRDs', async () => {
     const kinds = await readKinds(join(root, 'crds'));
     const marks = parseMarks(await readFile(join(root, 'src/api/marks/marks.yaml'), 'utf8'));
     const modules = await buildModules(kinds);
@@ -69,7 +69,7 @@ export interface ToolStatusPart {
     );
   }).timeout(60_000);
 
-  it('says what is stale, missing and left over', async () => {
+  it('reports what is stale, missing and left over', async () => {
     const generated = join(root, 'src/api/generated');
     const kinds = (await readKinds(join(root, 'crds'))).filter(({ crd }) => crd.spec.names.kind === 'Image');
     const modules = new Map([...(await buildModules(kinds)), ['tool.ts', '']]);

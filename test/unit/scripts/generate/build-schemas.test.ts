@@ -23,7 +23,7 @@ describe('clients/schemas', () => {
       .map(({ instancePath, message }) => `${instancePath} ${message ?? ''}`);
   }
 
-  it('are what the definitions give', async () => {
+  it('are up to date with the CRDs', async () => {
     const schemas = buildSchemas(await readKinds(join(root, 'crds')));
     assert.deepEqual(await findStaleModules(schemas, directory), []);
   });

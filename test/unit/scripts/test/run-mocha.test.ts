@@ -23,7 +23,7 @@ describe('scripts/test/run-mocha', () => {
     });
   }
 
-  it('finds what was said of the failures, in colours too', () => {
+  it('extracts the failure reports, also from colored output', () => {
     const output =
       'many lines\n\u001b[31m  1 failing\u001b[0m\n\n  1) what\n     why\n\n7 passed, 1 failed\n';
     assert.equal(findFailures(output), '  1 failing\n\n  1) what\n     why\n\n7 passed, 1 failed');

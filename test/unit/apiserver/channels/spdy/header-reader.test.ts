@@ -23,7 +23,7 @@ async function compress(blocks: readonly Buffer[], dictionary = headerDictionary
 }
 
 describe('apiserver/channels/spdy/header-reader', () => {
-  it('reads blocks that are compressed by what came before, however much that was', async () => {
+  it('reads blocks that depend on any amount of earlier compression state', async () => {
     const all = Array.from({ length: 12 }, (_, index) => ({
       streamtype: index % 2 === 0 ? 'error' : 'data',
       requestid: `${index}`,

@@ -57,7 +57,7 @@ describe('apiserver/channels/spdy/spdy-connection', () => {
     });
   }
 
-  it('takes no more than it has room for of data that nobody reads', async () => {
+  it('buffers only a bounded amount of unread data', async () => {
     client.write(open(1));
     await once(client, 'data');
     // One frame that is said to have 16 MiB, most of which stays with the client.

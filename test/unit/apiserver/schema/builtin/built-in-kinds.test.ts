@@ -112,7 +112,7 @@ describe('apiserver/schema/builtin/built-in-kinds', () => {
     );
   });
 
-  it('keeps what cannot change', () => {
+  it('refuses changes to immutable fields', () => {
     const immutable = { immutable: true, data: { a: 'x' } };
     const rule = 'Forbidden: field is immutable when `immutable` is set';
     assert.deepEqual(check('ConfigMap', { data: { a: 'y' } }, immutable).problems, [
@@ -144,7 +144,7 @@ describe('apiserver/schema/builtin/built-in-kinds', () => {
     assert.deepEqual(check('Event', event), { object: event, problems: [] });
   });
 
-  it('asks more of an Event of the new style, and lets only its series grow', () => {
+  it('validates an events.k8s.io Event more strictly, and lets only its series change', () => {
     const event = {
       involvedObject: { kind: 'Instance', name: 'a', namespace: 'default' },
       eventTime: '2024-01-01T00:00:00Z',
@@ -178,7 +178,7 @@ describe('apiserver/schema/builtin/built-in-kinds', () => {
     ]);
   });
 
-  it('keeps an Event where its object is', () => {
+  it("requires an Event to be in its object's namespace", () => {
     const problems = (namespace?: string) =>
       check('Event', { involvedObject: { kind: 'Instance', name: 'a', namespace } }).problems;
     assert.deepEqual([problems('default'), problems()], [[], []]);
@@ -187,7 +187,7 @@ describe('apiserver/schema/builtin/built-in-kinds', () => {
     ]);
   });
 
-  it('asks for a Lease that lasts', () => {
+  it('requires a positive duration in a Lease', () => {
     assert.deepEqual(check('Lease', { spec: { leaseDurationSeconds: 0, leaseTransitions: -1 } }).problems, [
       'spec.leaseDurationSeconds: Invalid value: 0: must be greater than 0',
       'spec.leaseTransitions: Invalid value: -1: must be greater than or equal to 0',

@@ -175,7 +175,7 @@ describe('apiserver/schema/definition/check-definition', () => {
     assert.match(problems(inSpec(node)).join(), /must not be nested deeper than 64/u);
   });
 
-  it('keeps what addresses are made of', () => {
+  it("refuses changes to the fields that form a CRD's URL paths", () => {
     assert.deepEqual(problems({ spec: { scope: 'Cluster' } }, {}), [
       'spec.scope: Invalid value: "Cluster": field is immutable',
     ]);

@@ -43,7 +43,7 @@ describe('consensus/store/leading/compactor', () => {
     });
   }
 
-  it('keeps fewer than the least number when those weigh too much, and some all the same', () => {
+  it('keeps fewer revisions than the minimum if they are too large, but never none', () => {
     const { history, revision } = buildState([...tenWrites, ...tenWrites, ...tenWrites, ...tenWrites]);
     assert.equal(planFloor(history, revision, 0, { ...limits, minRevisions: 40, maxBytes: 0 }), 8);
   });

@@ -91,7 +91,7 @@ describe('consensus/store/leading/sequencer', () => {
     });
   });
 
-  it('takes what comes at any moment after a batch', async () => {
+  it('processes a transaction that arrives at any moment after a batch', async () => {
     for (let steps = 0; steps < 20; steps += 1) {
       const bench = new Bench();
       const next = bench.sequencer.submit(create('/a'), 't1', never).then(async () => {
@@ -119,7 +119,7 @@ describe('consensus/store/leading/sequencer', () => {
     );
   });
 
-  it('waits a moment for the authors that it has just answered', async () => {
+  it('waits briefly for further writes from the clients that it has just answered', async () => {
     const bench = new Bench();
     for (let index = 0; index < 10; index += 1) void bench.submit(`t${index}`, create(`/${index}`));
     await settle();
@@ -137,7 +137,7 @@ describe('consensus/store/leading/sequencer', () => {
     );
   });
 
-  it('leaves the outcome of a failed write open, and was never sent what queued behind it', async () => {
+  it("reports a failed write's outcome as unknown, and those queued behind it as not sent", async () => {
     const bench = new Bench();
     await bench.submit('t1', create('/a'));
     await bench.submit('t2', create('/b'));
@@ -177,7 +177,7 @@ describe('consensus/store/leading/sequencer', () => {
     assert.deepEqual([bench.state.revision, bench.counters.repeats], [2, 2]);
   });
 
-  it('counts what it did', async () => {
+  it('counts its work in metrics', async () => {
     const bench = new Bench();
     for (const id of ['t1', 't2', 't3']) await bench.submit(id, create('/a'));
     await bench.clock.advance(7);
@@ -192,7 +192,7 @@ describe('consensus/store/leading/sequencer', () => {
     assert.equal(leasedReads, 1);
   });
 
-  it('does not send what was given up in the queue', async () => {
+  it('does not send what was aborted in the queue', async () => {
     const bench = new Bench();
     const gaveUp = new AbortController();
     await bench.submit('t1', create('/a'));
@@ -204,7 +204,7 @@ describe('consensus/store/leading/sequencer', () => {
     assert.deepEqual(bench.log.calls, ['1:t1']);
   });
 
-  it('cannot know the outcome of what is given up in flight', async () => {
+  it('cannot know the outcome of what is aborted in flight', async () => {
     const bench = new Bench();
     const gaveUp = new AbortController();
     await bench.submit('t1', create('/a'), gaveUp.signal);

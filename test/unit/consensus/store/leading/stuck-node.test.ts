@@ -79,7 +79,7 @@ describe('consensus/store/leading/stuck-node', () => {
     it(name, async () => assert.equal(await evaluate(sights), want));
   }
 
-  it('says it once, and looks anew', async () => {
+  it('reports a stuck node once, and then checks again', async () => {
     const clock = new FakeClock();
     const node = new StuckNode(clock);
     node.look(failing);

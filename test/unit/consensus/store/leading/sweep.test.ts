@@ -124,7 +124,7 @@ describe('consensus/store/leading/sweep', () => {
     assert.equal(bench.database.statements.length, before);
   });
 
-  it('takes neighbours in one run', async () => {
+  it('removes adjacent rows in one range', async () => {
     const bench = await Bench.start();
     for (let index = 0; index < 100; index += 1) await bench.write(put('/a', String(index)));
     await bench.compact(100);
@@ -136,7 +136,7 @@ describe('consensus/store/leading/sweep', () => {
     );
   });
 
-  it('goes on while others write between its steps', async () => {
+  it('continues while others write between its steps', async () => {
     const bench = await Bench.start();
     const keys = Array.from({ length: stepRows + 100 }, (_, index) => `/${String(index).padStart(4, '0')}`);
     for (const key of keys) await bench.write(put(key, '1'));

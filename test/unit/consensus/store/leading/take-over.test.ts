@@ -79,7 +79,7 @@ describe('consensus/store/leading/take-over', () => {
     assert.deepEqual([log.term, bench.state.revision, bench.state.compactedRevision], [1, 0, 0]);
   });
 
-  it('shuts out the former term', async () => {
+  it('fences the former term', async () => {
     const bench = new Bench();
     const former = await bench.takeOver();
     await bench.write(former, [put('/a', '1')]);
@@ -164,7 +164,7 @@ describe('consensus/store/leading/take-over', () => {
     assert.deepEqual(describeState(follower), describeState(bench.state));
   });
 
-  it('finds again what was written and compacted, whatever it was', async () => {
+  it('reloads the same state after any writes and compactions', async () => {
     const keys = fc.constantFrom('/a', '/b', '/c', '/d');
     const operation = fc.tuple(keys, fc.option(fc.string({ maxLength: 3 }), { nil: undefined }));
     const transaction = fc.uniqueArray(operation, { minLength: 1, maxLength: 3, selector: ([key]) => key });

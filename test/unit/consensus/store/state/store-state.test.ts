@@ -46,7 +46,7 @@ describe('consensus/store/state/store-state', () => {
     assert.deepEqual([Buffer.from(kept ?? []).toString(), kept?.buffer.byteLength], ['one', 3]);
   });
 
-  it('keeps no object of a superseded entry, to which readers may have tied more, but what it says', () => {
+  it('keeps the content of a superseded entry, but not the object that readers may reference', () => {
     const state = buildState([[put('/a', '1')]]);
     const first = state.get('/a');
     const delivered: unknown[] = [];
@@ -138,7 +138,7 @@ describe('consensus/store/state/store-state', () => {
     );
   });
 
-  it('goes on with the watches when the history that is installed covers them', () => {
+  it('continues with the watches when the history that is installed covers them', () => {
     const state = buildState(history);
     const seen: string[] = [];
     state.watch('/', 5, (_revision, changes) => seen.push(...describeChanges(changes)), ignore);
@@ -153,7 +153,7 @@ describe('consensus/store/state/store-state', () => {
     assert.deepEqual(seen, ['+/d=1']);
   });
 
-  it('lets a watch go on that a member took up before it had anything, unless the history begins later', () => {
+  it('continues a watch that began on an empty store, unless the history begins later', () => {
     const source = buildState(history);
     source.compact(3);
     const state = new StoreState(() => 0);
@@ -168,7 +168,7 @@ describe('consensus/store/state/store-state', () => {
     assert.deepEqual(seen, ['3: 4', '3: 5', '4: 5']);
   });
 
-  it('answers like a list of all states, whatever was written', () => {
+  it('matches a reference model for any sequence of writes', () => {
     const operation = fc.record({
       key: fc.constantFrom('/a/1', '/a/2', '/b/1', '/a', '/c'),
       text: fc.option(fc.string({ maxLength: 2 }), { nil: undefined }),

@@ -80,7 +80,7 @@ describe('daemon/commands/cluster/member-edit', () => {
     assert.deepEqual(evaluate(before, { members: before }), { kind: 'unchanged' });
   });
 
-  it('tells a change of addresses from one of roles', () => {
+  it('distinguishes a change of addresses from one of roles', () => {
     const moved = change(3, { address: '198.51.100.4:8443' });
     assert.deepEqual(evaluate(before, { members: moved }), {
       kind: 'edited',

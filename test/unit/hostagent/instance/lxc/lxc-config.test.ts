@@ -91,12 +91,12 @@ lxc.environment = GREETING=hello world
     });
   }
 
-  it('lets the mount show files as the container’s own that are stored with the ids inside', () => {
+  it("idmaps the mount of a volume that stores the container's own IDs", () => {
     const config = buildLxcConfig(spec, host, { ...places, isStoredAsInside: true });
     assert.match(config, /^lxc\.rootfs\.options = idmap=container$/m);
   });
 
-  it('gives root of the host no device but those that every program expects, and its own', () => {
+  it('allows a privileged container only the standard devices and its own', () => {
     const numbers = { isBlock: false, major: 188, minor: 0, mode: '0660', uid: 0, gid: 0 };
     const attachments = { usb: [{ kind: 'node', target: '/dev/ttyUSB0', ...numbers }] } as const;
     const config = buildLxcConfig({ ...spec, isPrivileged: true }, host, { ...places, attachments });

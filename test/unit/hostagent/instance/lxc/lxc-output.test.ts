@@ -24,7 +24,7 @@ describe('hostagent/instance/lxc parsers', () => {
     assert.equal(parseLxcFailure(''), undefined);
   });
 
-  it('find who listens', () => {
+  it('find the listening sockets', () => {
     const table = `  sl  local_address rem_address   st tx_queue rx_queue
    0: 00000000:1F90 00000000:0000 0A 00000000:00000000 00:00000000 00000000 0 0 1
    1: 0100007F:0050 0100007F:D431 01 00000000:00000000 00:00000000 00000000 0 0 2
@@ -120,7 +120,7 @@ describe('hostagent/id-map', () => {
     { name: 'it is too small', subuid: 'root:1000000:1000\n', subgid: 'root:1000000:1000\n' },
   ];
   for (const { name, subuid, subgid } of refused) {
-    it(`says what to write when ${name}`, () => {
+    it(`reports what to write when ${name}`, () => {
       assert.throws(() => parseIdMap(subuid, subgid), /root:1000000:1000000000/);
     });
   }

@@ -40,11 +40,11 @@ describe('hostagent/instance/lxc: planLaunch', () => {
     [{ stopSignal: '9' }, { stopSignal: 9 }],
   ];
   for (const [application, change] of cases) {
-    it(`lays ${JSON.stringify(application)} over the image`, () =>
+    it(`applies ${JSON.stringify(application)} over the image's settings`, () =>
       assert.deepEqual(planLaunch(image, { ...plain, application }), { ...usual, ...change }));
   }
 
-  it('leaves a system to its init, unless the instance names a command', () => {
+  it('runs the init of a system image, unless the instance names a command', () => {
     assert.equal(planLaunch(undefined, plain), undefined);
     assert.deepEqual(planLaunch(undefined, { ...plain, application: { command: ['sh'] } })?.words, ['sh']);
   });

@@ -57,7 +57,7 @@ describe('virtual machines', () => {
     diskBytes: 512,
   };
 
-  it('gives memory only to the hardware that it ran on', () => {
+  it('restores saved memory only on the same virtual hardware', () => {
     assert.equal(findIncompatibility(layout, { ...spec, epoch: 2 }, ['kvm', 'avx', 'avx2']), undefined);
     assert.match(findIncompatibility(layout, spec, ['kvm']) ?? '', /lacks avx$/);
     assert.match(
@@ -72,7 +72,7 @@ describe('virtual machines', () => {
       assert.equal(parseLayout(JSON.stringify({ ...layout, ...forged })), undefined);
   });
 
-  it('keeps each card in its slot, and fills gaps', () => {
+  it('keeps each NIC in its slot, and fills gaps', () => {
     const first = assignSlots([], ['c', 'a', 'b'].map(nic));
     assert.equal(first.join(), 'a,b,c,,,,,');
     assert.equal(assignSlots(first, ['c', 'd'].map(nic)).join(), 'd,,c,,,,,');

@@ -52,7 +52,7 @@ describe('devices of virtual machines', () => {
     [{ isReadOnly: true }, 1],
     [{ base: '/b' }, 1],
   ] as const) {
-    it(`pulls ${pulledCount} disks for ${JSON.stringify(change)}`, () => {
+    it(`unplugs ${pulledCount} disks for ${JSON.stringify(change)}`, () => {
       const { plugged, unplugged } = findChanges(
         machineWith(drive('a')),
         machineWith({ ...drive('a'), ...change }),
@@ -61,7 +61,7 @@ describe('devices of virtual machines', () => {
     });
   }
 
-  it('says when all slots are taken', () => {
+  it('reports when all slots are taken', () => {
     const drives = Array.from({ length: 33 }, (_, index) => drive(`d${index}`));
     assert.throws(() => assignBays(undefined, drives), /a disk: all 32 are taken/);
   });
@@ -72,7 +72,7 @@ describe('devices of virtual machines', () => {
     assert.equal(new Set(tags.filter((tag) => /^[\w.-]{1,35}$/.test(tag))).size, 4);
   });
 
-  it('gives a PCI device only to a machine, and only where it is granted', () => {
+  it('gives a PCI device only to a VM, and only where it is granted', () => {
     const nic = { type: 'pci', pci: { address: '0000:01:00.0' } } as const;
     const none = findHostAccess(undefined, { name: 'vm' });
     assert.deepEqual(findDenied(expand(nic), { ...none, gpus: ['*'] }), ['the PCI device 0000:01:00.0']);

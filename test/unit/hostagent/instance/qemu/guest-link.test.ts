@@ -30,7 +30,7 @@ describe('the link to a guest that may be hostile', () => {
     await assert.rejects(session.ended, /violated its protocol/);
   });
 
-  it('ends sessions when the agent starts anew', async () => {
+  it('ends sessions when the agent starts again', async () => {
     const { guest, session } = await openSession();
     guest.write('S0 .\n');
     await assert.rejects(session.ended, /has restarted/);

@@ -24,14 +24,14 @@ describe('a live move', () => {
     assert.equal(sent, 10_000_000);
   });
 
-  it('rests on the first baseline that fits the member', () => {
+  it('uses the first CPU baseline that the member supports', () => {
     const cpuBaselines = [{ clusterGroup: 'amd', model: 'EPYC' }, { model: 'Nehalem' }];
     const find = (groups: string[]) =>
       findCpuBaseline({ spec: { cpuBaselines } }, { spec: { address: '', groups } });
     assert.deepEqual([find(['default', 'amd']), find(['default'])], ['EPYC', 'Nehalem']);
   });
 
-  it('is found out by the tests when both sides run', () => {
+  it('is detected by the test harness if both sides run', () => {
     const read = (member: string, ...seconds: number[]) =>
       parseMachineRuns(
         seconds.map((at, index) => `7@${at}:vm_state_notify running ${1 - (index % 2)} reason 9\n`).join(''),

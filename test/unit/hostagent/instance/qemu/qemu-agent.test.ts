@@ -56,7 +56,7 @@ describe('qemu-guest-agent in a guest that may be hostile', () => {
     );
   });
 
-  it('is thawed by the next musterd, which tries until it is heard', async () => {
+  it('is thawed by the next musterd, which retries until the agent responds', async () => {
     const { agent, clock, guest } = createGuest('frozen');
     for (const isDeaf of [true, false]) {
       guest.isDeaf = isDeaf;
@@ -79,7 +79,7 @@ describe('qemu-guest-agent in a guest that may be hostile', () => {
     assert.deepEqual(await both, ['thawed', undefined]);
   });
 
-  it('is not shut down for the sake of an earlier start', async () => {
+  it('is not shut down by a request from an earlier start', async () => {
     const { agent, guest } = createGuest();
     agent.requestShutdown();
     agent.end();
@@ -87,7 +87,7 @@ describe('qemu-guest-agent in a guest that may be hostile', () => {
     assert.equal(guest.state, 'thawed');
   });
 
-  it('is hung up on after a flood, nonsense or a refusal', async () => {
+  it('is disconnected after a flood, invalid data or a refusal', async () => {
     for (const answer of ['a'.repeat(300_000), '{{\n', 'null\n', '{"error": {}}\n']) {
       const port = openPort(() => answer);
       await assert.rejects(askQemuAgent(port, 'guest-ping'));
@@ -112,7 +112,7 @@ describe('the usage that a guest tells', () => {
   const parse = (total: number, available: number, loadavg = '0.1 0.2 0.3 1/55 99\n') =>
     parseGuestUsage(`MemTotal:  ${total} kB\nMemAvailable:  ${available} kB\n`, loadavg, 8_192);
 
-  it('is taken only where it can be true', () => {
+  it('accepts only plausible values', () => {
     assert.deepEqual(parse(4, 3), { memoryBytes: 1_024, memoryLimitBytes: 4_096, processCount: 55 });
     for (const usage of [parse(9, 3), parse(4, 5), parse(4, -1), parse(4, 3, '')])
       assert.equal(usage, undefined);

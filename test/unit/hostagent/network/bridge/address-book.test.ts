@@ -29,7 +29,7 @@ function host(number: number, more: Partial<NetworkHost> = {}): NetworkHost {
 }
 
 describe('hostagent/network/bridge/address-book', () => {
-  it('gives each an address of its own until none is left', () => {
+  it('allocates distinct addresses until none is left', () => {
     const book = new AddressBook([]);
     // Six that a host may have, one of them the gateway's.
     const given = [1, 2, 3, 4, 5].map((number) => book.take(network, host(number), noLeases).ipv4Address);
@@ -42,7 +42,7 @@ describe('hostagent/network/bridge/address-book', () => {
     assert.equal(book.take(network, host(6), noLeases).ipv4Address, given[2]);
   });
 
-  it('keeps what it gave, also over a restart, and what was lent before it was there', () => {
+  it('keeps its allocations over a restart, and the leases from before', () => {
     const leases = new Map([[host(1).hwaddr, '10.5.0.6']]);
     const seat = new AddressBook([]).take(network, host(1), leases);
     assert.deepEqual(seat, {
@@ -53,7 +53,7 @@ describe('hostagent/network/bridge/address-book', () => {
     assert.deepEqual(new AddressBook([['mv1', seat]]).take(network, host(1), noLeases), seat);
   });
 
-  it('lends nothing that DHCP has lent to somebody else', () => {
+  it('allocates no address that DHCP has leased to another client', () => {
     const others = ['10.5.0.2', '10.5.0.3', '10.5.0.4', '10.5.0.5'].map(
       (address, index) => [`52:54:00:00:00:0${index}`, address] as const,
     );
@@ -73,7 +73,7 @@ describe('hostagent/network/bridge/address-book', () => {
     ['the gateway’s IPv6 address', { ipv6Address: 'fd42:5::1' }],
   ];
   for (const [name, desired] of foreign) {
-    it(`refuses ${name}, and leaves everybody what they have`, () => {
+    it(`refuses ${name}, and keeps the existing allocations`, () => {
       const book = new AddressBook([]);
       const first = book.take(network, host(1, { ipv4Address: '10.5.0.4' }), noLeases);
       const second = book.take(network, host(2), noLeases);

@@ -26,7 +26,7 @@ describe('hostagent/network/bridge/bridge-output', () => {
     });
   });
 
-  it('tells who an interface belongs to', () => {
+  it('reports who an interface belongs to', () => {
     const owners = ['foreign0', 'cutoff0', 'eth0'].map(
       (name) => findBridge(links, name, 'n9', '00:16:3e:01:02:03')?.ownerUid,
     );

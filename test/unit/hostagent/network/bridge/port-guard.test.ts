@@ -7,7 +7,7 @@ import { HostError, isHostError } from '../../../../../src/hostagent/exec/host-e
 import { createPortGuard } from '../../../../../src/hostagent/network/port-guard.ts';
 
 describe('hostagent/network/bridge/port-guard', () => {
-  it('says what is missing where the kernel cannot hold the rules, and lets nobody start without', async () => {
+  it('reports missing kernel support for the rules, and starts no instance without them', async () => {
     const refusing = new HostError('CommandFailed', 'running nft failed: No such file or directory');
     const guard = createPortGuard({ run: () => Promise.reject(refusing) }, '/nowhere');
     await assert.rejects(guard.checkKernel(new AbortController().signal), (error) => {
@@ -16,7 +16,7 @@ describe('hostagent/network/bridge/port-guard', () => {
     });
   });
 
-  it('lets the next network of a card wait while the former removes its rules', async () => {
+  it('lets the next network of a NIC wait while the former removes its rules', async () => {
     const directory = await mkdtemp(join(tmpdir(), 'muster-guard-'));
     const { signal } = new AbortController();
     const [former, next] = ['former', 'next'].map((name) => ({

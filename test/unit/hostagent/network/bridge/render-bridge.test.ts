@@ -93,7 +93,7 @@ dhcp-range=10.5.0.1,10.5.0.254,255.255.255.0,3600
     });
   }
 
-  it('is not there without an address', () => {
+  it('runs no dnsmasq without an address', () => {
     assert.equal(buildDnsmasqConfig(withoutIpv4, '/d'), undefined);
   });
 
@@ -125,7 +125,7 @@ describe('hostagent/network/bridge/render-bridge', () => {
     assert(firewall.text.includes('ip saddr 10.5.0.1/24 ip daddr != 10.5.0.1/24 masquerade'));
   });
 
-  it('translates nothing where it is off', () => {
+  it('adds no NAT rule if NAT is off', () => {
     const firewall = pieceOf({ ...spec, ipv4: { ...ipv4, hasNat: false } }, 'firewall');
     assert(!firewall.text.includes('masquerade'));
     assert.notEqual(firewall.digest, pieceOf(spec, 'firewall').digest);
@@ -135,7 +135,7 @@ describe('hostagent/network/bridge/render-bridge', () => {
     assert.equal(pieceOf(spec, 'link').text, '00:16:3e:00:00:01 1500 10.5.0.1/24 eth1');
   });
 
-  it('has the pieces in the order in which they can work', () => {
+  it('orders the parts of a bridge by their dependencies', () => {
     const ids = [spec, withoutIpv4].map((one) => renderBridge(one, '/d').map(({ id }) => id));
     assert.deepEqual(ids, [
       ['link', 'firewall', 'host/forward-ipv4', 'service'],
