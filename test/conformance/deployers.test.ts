@@ -18,7 +18,7 @@ interface Owner {
   readonly operation: string;
 }
 
-/** Requests as the sources of fluxcd/pkg and argoproj/gitops-engine make them. What needs running instances is in long/deployers.test.ts. */
+/** Requests as the sources of fluxcd/pkg and argoproj/gitops-engine make them. What needs running instances is in long/clients/deployers.test.ts. */
 describe('conformance: what Flux and Argo CD ask of a cluster', () => {
   let server: TestApiServer;
   let api: TestClient;

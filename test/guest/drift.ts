@@ -23,7 +23,7 @@ const host = {
   listPids: () => Promise.resolve([]),
 };
 
-// What these share with the other types, such as their rules, is covered by long/drift.test.ts.
+// What these share with the other types, such as their rules, is covered by long/hosts/drift.test.ts.
 describe('drift of what needs a kernel module or cgroup v2:', () => {
   const setNic = (nic: object | null) =>
     request('PATCH', 'namespaces/default/instances/web', { spec: { devices: { net0: nic } } });

@@ -4,7 +4,7 @@ import { createHost, type Host } from '../../src/hostagent/host.ts';
 import type { PoolRef, StorageStep } from '../../src/hostagent/storage/driver.ts';
 import { useGuestHost } from '../support/guest/guest-host.ts';
 
-// Run by test/long/ceph-kernel.test.ts, which brings the Ceph.
+// Run by test/long/ceph/ceph-kernel.test.ts, which brings the Ceph.
 const guest = useGuestHost();
 const { signal } = new AbortController();
 const pool: PoolRef = {

@@ -14,7 +14,7 @@ const templates = {
   'network-config': '# from the template\n',
 };
 
-// test/long/cloud-init.test.ts has the real cloud-init read such seeds.
+// test/long/instances/cloud-init.test.ts has the real cloud-init read such seeds.
 describe('cluster: the cloud-init seed of a container', function () {
   this.timeout(clusterTimeoutMs);
   const cluster = useTestCluster({ name: 'seed', subnet: 39, members: 2 });

@@ -16,7 +16,7 @@ import { eventually } from '../support/eventually.ts';
 import { assertAnswers } from '../support/workloads/instances.ts';
 import { bootMs, driveMachine, importMachineImage } from '../support/workloads/machines.ts';
 
-/** One real guest, booted once. What takes further boots is in test/long/machines.test.ts. */
+/** One real guest, booted once. What takes further boots is in test/long/vms/machines.test.ts. */
 describe('cluster: a virtual machine', function () {
   this.timeout(2 * bootMs);
   const cluster = useTestCluster({ name: 'vms', subnet: 157, members: 1, prepare: importMachineImage });

@@ -27,7 +27,7 @@ async function unpackExport(file: string): Promise<void> {
   }
 }
 
-// VMs and the real cloud-init are in test/long/secrets.test.ts.
+// VMs and the real cloud-init are in test/long/instances/secrets.test.ts.
 describe('cluster: Secrets and ConfigMaps in containers', function () {
   this.timeout(clusterTimeoutMs);
   const cluster = useTestCluster({ name: 'secrets', subnet: 61, members: 2, prepare: applyImage });

@@ -26,7 +26,7 @@ describe('the web page: hostile texts', function () {
   });
   const flow = useBrowser(cluster);
 
-  // The views of all other kinds take minutes: they are in long/web-hostile.test.ts.
+  // The views of all other kinds take minutes: they are in long/clients/web-hostile.test.ts.
   flow('opens nothing and breaks nothing with one in every field of an instance', 'account', (visit) =>
     showHostileObjects(cluster(), visit, [instances]),
   );

@@ -1,7 +1,7 @@
 import { clusterTimeoutMs, useTestCluster } from '../support/cluster.ts';
 import { prepareDisruptions, runPairs } from '../support/disruptions/pairs.ts';
 
-// `test/long/disruption-pairs.test.ts` has every pair.
+// `test/long/moves/disruption-pairs.test.ts` has every pair.
 describe('smoke: two disruptions of one instance', function () {
   this.timeout(3 * clusterTimeoutMs);
   const cluster = useTestCluster({ name: 'smpairs', subnet: 68, members: 3, prepare: prepareDisruptions });

@@ -5,7 +5,7 @@ import { buildProfile } from '../../../src/hostagent/instance/lxc/apparmor/profi
 
 const support = { hasVersion4: existsSync('/etc/apparmor.d/abi/4.0') };
 
-// test/long/stock-host.test.ts loads them into a kernel.
+// test/long/hosts/stock-host.test.ts loads them into a kernel.
 describe('hostagent: the AppArmor profiles of containers', () => {
   for (const [kind, spec] of [
     ['container', {}],

@@ -6,13 +6,13 @@ import { readPage, type Page } from './parse-page.ts';
 
 /** Pages that need other hosts than those of a test cluster, each with the test that runs it. */
 export const runElsewhere: Readonly<Record<string, string>> = {
-  'docs/how-to/upgrade.md': 'test/long/cluster-upgrade.test.ts',
-  'docs/how-to/make-hosts.md': 'test/long/hosts-from-machines.test.ts',
-  'docs/how-to/install.md': 'test/long/packages.test.ts',
-  'docs/how-to/install-npm.md': 'test/long/npm-install.test.ts',
+  'docs/how-to/upgrade.md': 'test/long/upgrades/cluster-upgrade.test.ts',
+  'docs/how-to/make-hosts.md': 'test/long/hosts/hosts-from-machines.test.ts',
+  'docs/how-to/install.md': 'test/long/hosts/packages.test.ts',
+  'docs/how-to/install-npm.md': 'test/long/hosts/npm-install.test.ts',
   'docs/how-to/try-manifests.md': 'test/simulated/demo.test.ts',
-  'docs/how-to/encrypt-hosts.md': 'test/long/encrypted-host.test.ts',
-  'docs/how-to/cloud.md': 'test/long/cloud.test.ts',
+  'docs/how-to/encrypt-hosts.md': 'test/long/hosts/encrypted-host.test.ts',
+  'docs/how-to/cloud.md': 'test/long/ceph/cloud.test.ts',
 };
 
 /** Records, reports, pages for contributors, and generated pages. */

@@ -5,7 +5,7 @@ import { uidOf, type GuestHost } from './guest-host.ts';
 
 interface Backend {
   readonly driver: 'lvm' | 'zfs';
-  /** The commands to cut at. Mounting, formatting and unpacking are cut off without emulation, by test/long/killed-storage-steps.test.ts. */
+  /** The commands to cut at. Mounting, formatting and unpacking are cut off without emulation, by test/long/storage/killed-storage-steps.test.ts. */
   readonly changes: RegExp;
   /** Gets the command that lists the directories of the pools. */
   readonly takeStock: (listDirectories: string) => string;

@@ -1,4 +1,4 @@
-// Runs inside the guest of test/long/hardware.test.ts: the real drivers, on a kernel that has what most test machines lack.
+// Runs inside the guest of test/long/instances/hardware.test.ts: the real drivers, on a kernel that has what most test machines lack.
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { text } from 'node:stream/consumers';

@@ -1,4 +1,4 @@
-// Runs inside the guest of test/long/passthrough.test.ts. A guest in that guest would take too long to boot: QEMU is asked what it has.
+// Runs inside the guest of test/long/vms/passthrough.test.ts. A guest in that guest would take too long to boot: QEMU is asked what it has.
 import assert from 'node:assert/strict';
 import { mkdir, readFile } from 'node:fs/promises';
 import { test } from 'node:test';

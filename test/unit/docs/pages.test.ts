@@ -13,7 +13,7 @@ const read = (name: string): string => readFileSync(path.join(root, name), 'utf8
 
 describe('docs: what pages tell a reader to type', function () {
   this.timeout(30_000); // the schemas of all kinds are compiled
-  // test/long/pages.test.ts runs the steps of this same list, and making it fails at a block that would be passed over.
+  // test/long/clients/pages.test.ts runs the steps of this same list, and making it fails at a block that would be passed over.
   const pages = listPages();
 
   it('runs every page except the listed ones', () => {

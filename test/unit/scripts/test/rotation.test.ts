@@ -48,7 +48,7 @@ describe('scripts/test/rotation', () => {
 
   for (const [why, candidate] of [
     ['needs the machine to itself', build('a', {}, { isTimed: true })],
-    ['needs more than the setup installs', build('long/zfs.test.ts')],
+    ['needs more than the setup installs', build('long/storage/zfs.test.ts')],
     ['exceeds a share', build('a', { seconds: maxShareSeconds + 1 })],
   ] as const)
     it(`leaves a run that ${why} to test:long`, () => {

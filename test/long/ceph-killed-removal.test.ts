@@ -1,3 +1,0 @@
-import { describeKilledCeph } from '../support/ceph/killed-ceph.ts';
-
-describeKilledCeph('cut-remove', /copying|deleting|renaming/);

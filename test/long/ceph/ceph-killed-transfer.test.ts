@@ -1,0 +1,3 @@
+import { describeKilledCeph } from '../../support/ceph/killed-ceph.ts';
+
+describeKilledCeph('cut-send', /sending/);

@@ -1,0 +1,14 @@
+import { knownResources } from '../../../web/model/kinds.ts';
+import { showHostileObjects } from '../../support/browser/show-hostile-objects.ts';
+import { useBrowser } from '../../support/browser/use-browser.ts';
+import { useTestCluster } from '../../support/cluster.ts';
+
+describe('long: the web page with hostile texts', function () {
+  this.timeout(1_200_000);
+  const cluster = useTestCluster({ name: 'webk', subnet: 108, members: 1 });
+  const flow = useBrowser(cluster);
+
+  flow('opens nothing and breaks nothing with one in every field of every kind', 'account', (visit) =>
+    showHostileObjects(cluster(), visit, knownResources),
+  );
+});

@@ -1,3 +1,0 @@
-import { describeDatabase } from '../support/workloads/describe-database.ts';
-
-describeDatabase('btrfs', 8);

@@ -1,0 +1,78 @@
+import assert from 'node:assert/strict';
+import { readFile, writeFile } from 'node:fs/promises';
+import path from 'node:path';
+import { buildBusyboxImage } from '../../../scripts/build-image.ts';
+import { useTestCluster } from '../../support/cluster.ts';
+import { importLine, sections } from '../../support/lxc/command-lines.ts';
+import { runLine, type Side } from '../../support/lxc/run-lines.ts';
+import { enableCluster } from '../../support/old-hosts/lxd-cluster.ts';
+import { startOldDaemon, type OldDaemon } from '../../support/old-hosts/old-daemon.ts';
+
+/** What LXD answers to the quick sections, for the test that has no LXD. `MUSTER_TEST_RECORD=1` writes it. */
+const recordFile = 'test/fixtures/lxc-answers.json';
+
+describe('long: lxc against LXD and against Muster', function () {
+  this.timeout(600_000);
+  const held: { old?: OldDaemon; sides?: readonly [lxd: Side, muster: Side] } = {};
+  after(() => held.old?.stop());
+  const cluster = useTestCluster({ name: 'lxcdiff', subnet: 193, members: 1 });
+  const recorded: Record<string, string[]> = {};
+  const differing: string[] = [];
+  const runBoth = (line: string): Promise<string[]> =>
+    Promise.all((held.sides ?? []).map((side) => runLine(side, line)));
+
+  before(async () => {
+    const [member, { directory }] = [cluster().lab.member(1), cluster()];
+    const old = (held.old = await startOldDaemon('lxd', member));
+    await enableCluster(old);
+    await old.client('storage', 'create', 'lxdpool', 'dir');
+    await old.client('network', 'create', 'lxdbr0', 'ipv4.address=10.200.0.1/24', 'ipv6.address=none');
+    await old.client('profile', 'device', 'add', 'default', 'root', 'disk', 'path=/', 'pool=lxdpool');
+    await old.client('profile', 'device', 'add', 'default', 'eth0', 'nic', 'name=eth0', 'network=lxdbr0');
+    const image = path.join(directory, 'box.tar.xz');
+    await buildBusyboxImage(image, 1);
+    const side = (name: string, lxdDirectory: string, octet: number, names: Side['names']): Side => ({
+      lxdDirectory,
+      image,
+      octet,
+      names,
+      home: path.join(directory, name),
+    });
+    held.sides = [
+      side('of-lxd', old.directory, 201, { POOL: 'lxdpool', NET: 'lxdbr0', LAN: 'lan1' }),
+      side('of-muster', path.join(member.dataDirectory, 'lxd'), 202, {
+        POOL: 'local',
+        NET: 'musterbr0',
+        LAN: 'lan2',
+      }),
+    ];
+    for (const answer of await runBoth(importLine)) assert.match(answer, /^exit 0/);
+  });
+
+  for (const { name, lines, isQuick } of sections) {
+    it(`${name}: every line agrees, or the docs list it`, async () => {
+      const page = await readFile('docs/reference/lxd-api/index.md', 'utf8');
+      const unlisted: string[] = [];
+      for (const line of lines) {
+        const [lxd = '', muster] = await runBoth(line);
+        if (isQuick) (recorded[name] ??= []).push(lxd);
+        if (lxd !== muster) differing.push(line);
+        const isListed = page.includes(`| \`${line.split(/;| \|/)[0] ?? ''}\``);
+        if (lxd !== muster && !isListed) unlisted.push(`$ ${line}\n-- LXD: ${lxd}\n-- Muster: ${muster}\n`);
+      }
+      assert(unlisted.length === 0, unlisted.join('\n'));
+    });
+  }
+
+  it('agrees on at least 95 % of at least 120 lines', () => {
+    const count = sections.flatMap(({ lines }) => lines).length;
+    console.log(`      ${count - differing.length} of ${count} lines agree`);
+    assert(count >= 120 && differing.length <= 0.05 * count, differing.join('\n'));
+  });
+
+  it("has LXD's present answers on record", async () => {
+    if (process.env['MUSTER_TEST_RECORD'] === '1')
+      await writeFile(recordFile, `${JSON.stringify(recorded, undefined, 2)}\n`);
+    assert.deepEqual(JSON.parse(await readFile(recordFile, 'utf8')), recorded);
+  });
+});

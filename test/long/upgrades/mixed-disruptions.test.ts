@@ -1,0 +1,94 @@
+import assert from 'node:assert/strict';
+import path from 'node:path';
+import { stopMember } from '../../../scripts/lab/member-process.ts';
+import { waitUntilServing } from '../../../scripts/lab/wait-until-serving.ts';
+import { isTrue } from '../../../src/api/conditions.ts';
+import { clusters } from '../../../src/api/generated/resources.ts';
+import { ensureRelease } from '../../support/bare-hosts/previous-release.ts';
+import { useTestCluster } from '../../support/cluster.ts';
+import {
+  checkData,
+  get,
+  launchSubjects,
+  prepareDisruptions,
+  runPairs,
+} from '../../support/disruptions/pairs.ts';
+import { eventually } from '../../support/eventually.ts';
+import { findLeader } from '../../support/observers/member-roles.ts';
+
+const release030 = 'daaa44c8f4301563cedf7308794264f0b38602e0';
+
+describe('long: disruptions during an upgrade from 0.3.0', function () {
+  this.timeout(20 * 60_000);
+  this.bail(true); // one member after the other is upgraded
+  const upgraded = new Set<string>();
+  let previous = '';
+  before(async () => {
+    previous = await ensureRelease(release030);
+  });
+  const cluster = useTestCluster({
+    name: 'mixdis',
+    subnet: 71,
+    members: 3,
+    prepare: prepareDisruptions,
+    runtime: ({ name }) =>
+      upgraded.has(name) ? undefined : { program: [path.join(previous, 'build/bin/musterd')] },
+  });
+
+  /** Upgrades the member while an instance shuts down for its move from n3 to n2. */
+  async function upgradeDuringMove(number: number): Promise<void> {
+    const member = cluster().lab.member(number);
+    await using api = cluster().openApi(number === 1 ? 2 : 1);
+    const [subject = assert.fail()] = await launchSubjects(cluster(), api, [['move']]);
+    const stopping = Promise.withResolvers<true>();
+    await subject.onFirst(
+      ({ status }) => status?.move?.phase === 'Stopping',
+      () => {
+        stopping.resolve(true);
+      },
+      AbortSignal.timeout(60_000),
+    );
+    const moved = get('move').run(subject);
+    await stopping.promise;
+    await stopMember(member);
+    upgraded.add(member.name);
+    await cluster().lab.start(member);
+    await waitUntilServing(member);
+    await moved;
+    await checkData(subject, [get('move')]);
+    await subject.removeAll();
+  }
+
+  it('completes a move whose source is upgraded', () => upgradeDuringMove(3));
+
+  it('completes a move to an old member while a third one is upgraded', () => upgradeDuringMove(1));
+
+  it('has one disruption at a time under a new leader, and stores nothing that the old member would leave behind', async () => {
+    const { leader } = await findLeader(cluster());
+    if (leader.name === 'n2') {
+      await stopMember(leader);
+      await cluster().lab.start(leader);
+      await waitUntilServing(leader);
+    }
+    await runPairs(cluster(), [
+      ['move', 'Copying', 'restart'],
+      ['move', 'Starting', 'rebuild'],
+      ['restart', 'stopping', 'move'],
+      ['move', 'Stopping', 'rename'],
+    ]);
+    await using api = cluster().openApi(1);
+    const [subject = assert.fail()] = await launchSubjects(cluster(), api, [['overwrite']]);
+    await get('overwrite').run(subject);
+    await checkData(subject, [get('overwrite')]);
+    assert(!isTrue((await subject.read()).status, 'Serving'));
+    await subject.removeAll();
+  });
+
+  it('completes a move whose target is upgraded, and then has claims', async () => {
+    await upgradeDuringMove(2);
+    await eventually('level 5', 60_000, async () =>
+      assert.equal((await cluster().get(clusters, 'cluster')).status?.featureLevel, 5),
+    );
+    await runPairs(cluster(), [['overwrite', 'stopping', 'move']]);
+  });
+});

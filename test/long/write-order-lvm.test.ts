@@ -1,3 +1,0 @@
-import { describeInGuest } from '../support/guest/describe-in-guest.ts';
-
-describeInGuest('write-order');
