@@ -36,6 +36,7 @@ export default defineConfig({
     'muster/no-default-export': 'error',
     'muster/no-environment': 'error',
     'muster/no-module-state': 'error',
+    'muster/no-packed-declaration': 'error',
     'muster/no-system-time': 'error',
   },
   overrides: [

@@ -110,7 +110,8 @@ const systems = [
 // The work that follows a start has ended by then.
 await delay(60_000);
 const [idle = 0, idleBefore = 0] = await Promise.all(systems.map(measureIdle));
-const [own, before] = [await measureRepairs(systems[0]), await measureRepairs(systems[1])];
+const own = await measureRepairs(systems[0]);
+const before = await measureRepairs(systems[1]);
 const goals = [
   ['`nft flush ruleset`, until all tables are back', 1],
   ['the tunnel is deleted, until all instances respond', 3],

@@ -20,7 +20,8 @@ import { takeTurns } from './kit/take-turns.ts';
 
 const { quick } = readFlags({ quick: { type: 'boolean', default: false } });
 const [memberCount, instanceCount, samples] = quick ? [5, 100, 1] : [50, 10_000, 3];
-const [writers, maxRatio] = [32, 10];
+const writers = 32;
+const maxRatio = 10;
 const inDefault = { namespace: 'default' };
 await using stack = new AsyncDisposableStack();
 const root = await mkdtemp(path.join(tmpdir(), 'muster-bench-loss-'));

@@ -34,7 +34,8 @@ const { quick, encryption: isOnlyEncryption } = readFlags({
   encryption: { type: 'boolean', default: false },
 });
 const [rounds, seconds] = quick ? [1, 1] : [3, 2];
-const [owners, nicsEach] = [4, 25];
+const owners = 4;
+const nicsEach = 25;
 const vxlan = { type: 'bridge', bridge: { mode: 'vxlan' } } as const;
 const kinds: readonly Kind[] = [
   { title: 'bridge', network: 'plain', spec: { type: 'bridge' } },
@@ -196,7 +197,8 @@ const plugged = [
 ];
 for (const { title, network } of kinds) {
   console.log(`100 NICs: ${title}`);
-  const [few, all] = [await timeLaunch(network, 1), await timeLaunch(network, nicsEach)];
+  const few = await timeLaunch(network, 1);
+const all = await timeLaunch(network, nicsEach);
   plugged.push([title, ...[few, all, (all - few) / (owners * (nicsEach - 1))].map(formatFigure)]);
 }
 

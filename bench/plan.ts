@@ -22,7 +22,9 @@ import { takeTurns } from './kit/take-turns.ts';
 
 const flags = readFlags({ out: { type: 'string', default: 'docs/benchmarks/plan.md' } });
 const load = (loadavg()[0] ?? 0).toFixed(2);
-const [profileCount, instanceCount, samples] = [100, 900, 5];
+const profileCount = 100;
+const instanceCount = 900;
+const samples = 5;
 await using stack = new AsyncDisposableStack();
 const root = await mkdtemp(path.join(tmpdir(), 'muster-bench-plan-'));
 stack.defer(() => rm(root, { recursive: true, force: true }));

@@ -23,7 +23,8 @@ const chosen = flags.only
 const loadAverage = (loadavg()[0] ?? 0).toFixed(2);
 const cluster = await startTestCluster({ name: 'btenant', subnet: 84, members: 1 });
 await using _ = { [Symbol.asyncDispose]: () => cluster.remove() };
-const [busy, quiet] = [await addTenant(cluster, 'busy'), await addTenant(cluster, 'quiet')];
+const busy = await addTenant(cluster, 'busy');
+const quiet = await addTenant(cluster, 'quiet');
 const scene = { cluster, busy };
 
 const steps = {

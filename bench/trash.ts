@@ -67,9 +67,11 @@ for (const [driver, pool] of [
   ['dir', 'local'],
   ['btrfs', 'fast'],
 ] as const) {
-  const [empty, large] = [await measure(pool, 0), await measure(pool, Number(flags.gigabytes))];
+  const empty = await measure(pool, 0);
+const large = await measure(pool, Number(flags.gigabytes));
   for (const [at, step] of ['delete', 'trash restore', 'trash restore --overwrite'].entries()) {
-    const [little = 0, much = 0] = [empty[at], large[at]];
+    const little = (empty[at]) ?? 0;
+const much = (large[at]) ?? 0;
     rows.push([driver, `\`${step}\``, little.toFixed(2), much.toFixed(2), (much / little).toFixed(2)]);
     if (much > maxRatio * little) process.exitCode = 1;
   }

@@ -8,7 +8,8 @@ import { stagePages } from './docs/stage-pages.ts';
 import { runCommand } from './lab/run-command.ts';
 import { root } from './root.ts';
 
-const [site, work] = [path.join(root, 'build/site'), path.join(root, 'build/site-source')];
+const site = path.join(root, 'build/site');
+const work = path.join(root, 'build/site-source');
 const pages = path.join(work, 'docs');
 
 function failAt(problems: readonly string[]): void {

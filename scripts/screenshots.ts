@@ -114,10 +114,8 @@ const flags = readFlags({
   kubeconfig: { type: 'string', default: '' },
   only: { type: 'string', default: '' },
 });
-const [directory, docsDirectory] = [
-  path.join(root, 'build', 'screenshots'),
-  path.join(root, 'docs', 'pictures'),
-];
+const directory = path.join(root, 'build', 'screenshots');
+const docsDirectory = path.join(root, 'docs', 'pictures');
 
 await using cleanUp = new AsyncDisposableStack();
 const cluster =

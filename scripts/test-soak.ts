@@ -9,7 +9,8 @@ const values = readFlags({
   faults: { type: 'string' },
   keep: { type: 'boolean', default: false },
 });
-const [seed, minutes] = [Number(values.seed), Number(values.minutes)];
+const seed = Number(values.seed);
+const minutes = Number(values.minutes);
 if (!(Number.isInteger(seed) && minutes >= 0)) {
   console.error('test:soak: --seed is a whole number, --minutes not negative');
   process.exit(2);

@@ -35,7 +35,8 @@ export function evaluateGrowth(members: readonly string[], stretches: readonly S
   const half = Math.ceil(stretches.length / 2);
   const highest = (of: readonly Stretch[]): readonly MemberUse[] =>
     of.reduce<readonly MemberUse[]>((peaks, stretch) => raisePeaks(peaks, stretch.peaks), []);
-  const [first, last] = [highest(stretches.slice(0, half)), highest(stretches.slice(half))];
+  const first = highest(stretches.slice(0, half));
+const last = highest(stretches.slice(half));
   const compare = (what: Growth['what'], firstBytes = 0, lastBytes = 0) => ({
     what,
     firstBytes,

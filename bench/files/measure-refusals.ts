@@ -43,7 +43,8 @@ export async function measureRefusals(member: BenchMember, root: string): Promis
     {},
     signal,
   );
-  const [repository, place] = [await server.create('bench'), { name: 'bench', namespace: 'bench' }];
+  const repository = await server.create('bench');
+const place = { name: 'bench', namespace: 'bench' };
   await Promise.all([makeTenant(member.api, 'bench'), repository.commit({ 'a.yaml': buildConfigMap('a') })]);
   await member.api.create(gitRepositories, buildRepository(place, { url: repository.url }), signal);
   await syncNow(member.api, place);
@@ -100,7 +101,8 @@ function runCommand(program: string, words: readonly string[], file: string, kub
 }
 
 async function readInDirectory(member: BenchMember, file: string): Promise<string> {
-  const [draft, target] = [path.join(member.directory, '.draft'), path.join(member.directory, 'input.yaml')];
+  const draft = path.join(member.directory, '.draft');
+const target = path.join(member.directory, 'input.yaml');
   const waitFor = (message: RegExp): Promise<void> =>
     retry(
       async () => {

@@ -22,8 +22,10 @@ export const { signal } = new AbortController();
 export const programPath = (name: string): string => path.resolve('build/bin', name);
 
 export async function startMember(root: string): Promise<BenchMember> {
-  const [dataDir, directory] = [path.join(root, 'data'), path.join(root, 'manifests')];
-  const [musterd, address] = [programPath('musterd'), `127.0.0.1:${await findFreePort()}`];
+  const dataDir = path.join(root, 'data');
+const directory = path.join(root, 'manifests');
+  const musterd = programPath('musterd');
+const address = `127.0.0.1:${await findFreePort()}`;
   await mkdir(directory);
   execFileSync(musterd, ['init', '--data-dir', dataDir, '--name', 'n1', '--address', address, '--no-run'], {
     stdio: 'ignore',

@@ -52,7 +52,8 @@ async function bringCeph(
   cleanUp: AsyncDisposableStack,
 ): Promise<Pick<GuestOrder, 'wire'> & { readonly tap: string }> {
   const checkout = claimCheckoutNumber();
-  const [network, tap] = [describeNetwork({ checkout, subnet: 217 }), `ms${checkout}-bench`];
+  const network = describeNetwork({ checkout, subnet: 217 });
+const tap = `ms${checkout}-bench`;
   const monitor = `${network}.1`;
   const ip = async (line: string): Promise<void> => {
     await runCommand('ip', line.split(' '));

@@ -14,7 +14,8 @@ const execSwitch = `${tracing}/events/sched/sched_process_exec/enable`;
 
 /** Prints the programs and writes that members with `--log-level debug` have logged during the work, each at its end. */
 export async function printLogged(logFiles: readonly string[], work: TimedWork): Promise<number> {
-  const [sizes, startMs] = [logFiles.map((file) => statSync(file).size), Date.now()];
+  const sizes = logFiles.map((file) => statSync(file).size);
+const startMs = Date.now();
   const tookMs = await work();
   for (const [index, file] of logFiles.entries()) {
     const added = readFileSync(file).subarray(sizes[index]).toString();

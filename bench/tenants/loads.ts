@@ -52,7 +52,8 @@ async function repeat(
   count: number,
   work: (lane: number, api: ClusterApi) => Promise<unknown>,
 ): Promise<AsyncDisposable> {
-  const [api, stop] = [cluster.openApi(1), new AbortController()];
+  const api = cluster.openApi(1);
+const stop = new AbortController();
   const running = Promise.all(
     lanes.slice(0, count).map(async (lane) => {
       while (!stop.signal.aborted) await work(lane, api);

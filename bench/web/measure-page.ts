@@ -65,15 +65,19 @@ export async function measureWriteToPixel(page: Page, target: TlsTarget) {
   return { writeToPixelMs: medianOf(times) };
 }
 
-const [scrollMs, wantedPerSecond, maxInFlight] = [8_000, 500, 64];
+const scrollMs = 8_000;
+const wantedPerSecond = 500;
+const maxInFlight = 64;
 
 /** 400 pixels in each frame, while statuses change. The thread's own CPU time hardly minds a busy machine. */
 export async function measureScrolling(page: Page, target: TlsTarget, count: number) {
-  const [session, devTools] = [new Http2Session(target), await page.context().newCDPSession(page)];
+  const session = new Http2Session(target);
+const devTools = await page.context().newCDPSession(page);
   await devTools.send('Performance.enable', { timeDomain: 'threadTicks' });
   const read = async (name: string) =>
     (await devTools.send('Performance.getMetrics')).metrics.find((one) => one.name === name)?.value ?? NaN;
-  const [before, startMs] = [await read('TaskDuration'), performance.now()];
+  const before = await read('TaskDuration');
+const startMs = performance.now();
   let sent = 0;
   const writers = Array.from({ length: maxInFlight }, async () => {
     while (performance.now() < startMs + scrollMs) {

@@ -28,7 +28,8 @@ export function shareTypes(
   const own = source.statements
     .flatMap((statement) => {
       if (!ts.isInterfaceDeclaration(statement)) return statement.getFullText();
-      const [name, shape] = [statement.name.text, shapeOf(statement)];
+      const name = statement.name.text;
+const shape = shapeOf(statement);
       const first = known.get(shape);
       if (first === undefined) known.set(shape, { name, fileName });
       else aliases.set(name, first);

@@ -24,6 +24,10 @@ const rules = {
     "Program > VariableDeclaration[kind='let']",
     "Program > ExportNamedDeclaration > VariableDeclaration[kind='let']",
   ),
+  'no-packed-declaration': forbid(
+    'Declare one variable in a statement.',
+    ":not(ForStatement) > VariableDeclaration > VariableDeclarator[id.type='ArrayPattern'] > ArrayExpression.init:not(:has(SpreadElement))",
+  ),
   'no-system-time': forbid(
     'Use the injected Clock (base/clock.ts).',
     "CallExpression[callee.object.name='Date'][callee.property.name='now']",

@@ -18,7 +18,8 @@ export function createOfflineValidator(
     if (kind === undefined) return [fieldCause.forbidden('kind', 'is not known')];
     const { schema } = kind;
     const { object: pruned, unknownFields } = schema.prune(given);
-    const [object, stored] = [schema.applyDefaults(pruned), before && schema.applyDefaults(before)];
+    const object = schema.applyDefaults(pruned);
+const stored = before && schema.applyDefaults(before);
     const causes = [
       ...unknownFields.map((field) => fieldCause.forbidden(field, 'unknown field')),
       ...schema.validate(object, stored),

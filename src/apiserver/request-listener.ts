@@ -48,7 +48,8 @@ export function createRequestListener(
   const working = new Set<Promise<void>>();
 
   const answer = async (exchange: Exchange, refusal: Error | undefined): Promise<void> => {
-    const [receivedMs, startMs] = [clock.now(), clock.monotonicMs()];
+    const receivedMs = clock.now();
+const startMs = clock.monotonicMs();
     asUpgrade(exchange.response)?.once('taken', () => audit.recordStart(exchange, 101, receivedMs));
     const { code, answered } = await (refusal === undefined ? handle(exchange) : refuse(exchange, refusal));
     const ms = Math.round(clock.monotonicMs() - startMs);

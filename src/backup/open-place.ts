@@ -37,7 +37,8 @@ export async function openPlace(
   const readAccess = async (): Promise<BucketAccess> => {
     // The Secret is read once, because the three values are only valid together.
     const { need, find } = await readSecret(deps, credentialsSecretName, signal);
-    const [accessKeyId, secretAccessKey] = [need('accessKeyId'), need('secretAccessKey')];
+    const accessKeyId = need('accessKeyId');
+const secretAccessKey = need('secretAccessKey');
     return { accessKeyId, secretAccessKey, sessionToken: find('sessionToken'), region };
   };
   const backupStore = await openBackupStore(to, readAccess, resolved);

@@ -26,7 +26,8 @@ export interface Part {
 export async function* cutIntoParts(chunks: Chunks, limits = s3Limits): AsyncGenerator<Part> {
   const { smallBytes, largeBytes, maxParts } = limits;
   let buffer = Buffer.allocUnsafe(smallBytes);
-  let [filled, count] = [0, 0];
+  let filled = 0;
+let count = 0;
   for await (const chunk of chunks) {
     for (let offset = 0; offset < chunk.length;) {
       if (filled === largeBytes && count + 1 === maxParts)

@@ -16,7 +16,9 @@ const maxDepth = 32;
  * lists takes seconds. The text need not be valid.
  */
 export function findJsonExcess(text: string): string | undefined {
-  let [values, depth, isInString] = [0, 0, false];
+  let values = 0;
+let depth = 0;
+let isInString = false;
   for (let at = 0; at < text.length; at += 1) {
     const sign = text[at];
     if (sign === '"') isInString = !isInString;

@@ -16,7 +16,8 @@ export type Message<S extends Schema> = {
     (S[Name][2] extends 'repeated' ? readonly Value<S[Name][1]>[] : Value<S[Name][1]>) | undefined;
 };
 
-const [varintType, delimitedType] = [0, 2];
+const varintType = 0;
+const delimitedType = 2;
 
 /** Writes every defined field, also one with a default value, as proto2 does. */
 export function encodeMessage<S extends Schema>(schema: S, message: Message<S>): Buffer {
@@ -47,7 +48,8 @@ function varint(value: number): Uint8Array {
 }
 
 function decode(schema: Schema, bytes: Uint8Array): Record<string, unknown> {
-  const [reader, fields] = [new ProtobufReader(bytes), Object.entries(schema)];
+  const reader = new ProtobufReader(bytes);
+const fields = Object.entries(schema);
   const single: Record<string, unknown> = {};
   const lists: Record<string, unknown[]> = {};
   while (!reader.isAtEnd) {

@@ -30,7 +30,8 @@ export async function showStatus(
 ): Promise<void> {
   const timeoutMs = parseTimeoutMs(timeout);
   const set = await readSet(connection, word);
-  let [summary, shown] = [summarizeRollout(set), ''];
+  let summary = summarizeRollout(set);
+let shown = '';
   const hasEnded = (seen: typeof summary): true | undefined => {
     summary = seen;
     if (output === 'table' && seen.message !== shown) console.log(plainLines((shown = seen.message)));

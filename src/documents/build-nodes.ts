@@ -72,7 +72,8 @@ function readAlias(builder: Builder, name: string, offset: number, depth: number
 }
 
 function readAnchored(builder: Builder, event: ValueEvent, name: string, depth: number): YamlNode {
-  const [charsBefore, deepestBefore] = [builder.budget.chars, builder.deepest];
+  const charsBefore = builder.budget.chars;
+const deepestBefore = builder.deepest;
   builder.anchors.set(name, undefined);
   builder.deepest = depth;
   const node = readValue(builder, event, depth);
@@ -111,7 +112,8 @@ function pairUp(builder: Builder, children: readonly YamlNode[]): Map<string, En
   const entries = new Map<string, Entry>();
   const ownLines = new Map<string, number>();
   for (let index = 0; index < children.length; index += 2) {
-    const [key, value] = [children[index], children[index + 1]];
+    const key = children[index];
+const value = children[index + 1];
     if (key === undefined || value === undefined) break;
     if (key.kind !== 'scalar')
       throw new DocumentError(key, 'a key must be text; quote a value that begins with "{" or "["');

@@ -59,7 +59,8 @@ export async function* exportArchive(
       : { ...subject, capture: withoutVolumes(now.status?.capture) };
     const exported = [];
     for (const one of taken) {
-      const [name, { expiresAt, description, settings }] = [shortNameOf(one), one.spec];
+      const name = shortNameOf(one);
+const { expiresAt, description, settings } = one.spec;
       const { disk } = yield* exportDisk(client, one, snapshotEntry(name), spoolDirectory);
       exported.push({
         name,

@@ -70,7 +70,9 @@ async function spoolWhileItFits(
   file: FileHandle | undefined,
   directory: string,
 ) {
-  let [spool, sizeBytes, checkedBytes] = [file, 0, 0];
+  let spool = file;
+let sizeBytes = 0;
+let checkedBytes = 0;
   for await (const chunk of content) {
     sizeBytes += chunk.length;
     if (spool !== undefined && sizeBytes > checkedBytes) {
@@ -88,10 +90,8 @@ async function spoolWhileItFits(
 
 /** Extends gzipped content to that size with an empty gzip member, whose comment takes up the difference (RFC 1952). */
 async function* padGzip(content: AsyncIterable<Buffer>, sizeBytes: number): AsyncGenerator<Buffer> {
-  const [head, tail] = [
-    Buffer.from('1f8b0810000000000003', 'hex'),
-    Buffer.from('0003000000000000000000', 'hex'),
-  ];
+  const head = Buffer.from('1f8b0810000000000003', 'hex');
+const tail = Buffer.from('0003000000000000000000', 'hex');
   let leftBytes = sizeBytes - head.length - tail.length;
   for await (const chunk of content) {
     leftBytes -= chunk.length;

@@ -22,10 +22,8 @@ export async function* exportVolumes(
   const known = await listAll(client, profiles, { namespace: client.namespace });
   const parts = new Map<StorageVolume, Snapshot>();
   for (const { name, snapshot: partName } of listVolumeParts(snapshot)) {
-    const [volume, part] = [
-      await read(client, storageVolumes, name),
-      await read(client, snapshots, partName),
-    ];
+    const volume = await read(client, storageVolumes, name);
+const part = await read(client, snapshots, partName);
     if (volume === undefined || part === undefined)
       throw apiError('Conflict', `the snapshot of volume ${name} was deleted`);
     parts.set(volume, await waitUntil(client, snapshots, part, isReady));

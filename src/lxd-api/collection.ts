@@ -18,7 +18,8 @@ export async function replyWithList<T extends object>(
   locate: (view: T) => string,
 ): Promise<Reply> {
   const filter = query.get('filter') ?? '';
-  const [passes, pace] = [parseFilter(filter), createPacer(clock)];
+  const passes = parseFilter(filter);
+const pace = createPacer(clock);
   const chosen = [];
   for (const view of views) {
     if (passes(filter === '' ? view : (JSON.parse(formatJson(view)) as T))) chosen.push(view);

@@ -47,7 +47,8 @@ export function checkOneLogin(stored: ClusterProxy, { proxy, secret }: ProxyChan
     ['http', 'https'],
     ['https', 'http'],
   ] as const) {
-    const [url, other] = [proxy[changed], kept in proxy ? undefined : stored[kept]];
+    const url = proxy[changed];
+const other = kept in proxy ? undefined : stored[kept];
     if (typeof url === 'string' && other !== undefined && url !== other)
       throw new UsageError(
         `core.proxy_${kept} names another proxy, and both would get the same user and password; set both keys in one command`,

@@ -8,7 +8,8 @@ import { describe } from './translate-config.ts';
 
 /** Never allows more traffic than the original: an untranslatable allow rule is omitted, and a blocking rule is widened. */
 export function translateAcl(acl: LxdAcl, user: Values = {}): Translation<NetworkACLSpec> {
-  const [ingress, egress] = [translateSide(acl, 'ingress', user), translateSide(acl, 'egress', user)];
+  const ingress = translateSide(acl, 'ingress', user);
+const egress = translateSide(acl, 'egress', user);
   return {
     spec: { ...describe(acl), ingress: ingress.spec, egress: egress.spec },
     left: [...ingress.left, ...egress.left],

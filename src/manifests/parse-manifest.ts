@@ -78,7 +78,8 @@ export function readObjects(
   isAsKubectl = false,
 ): ParsedFile {
   const readings = nodes.map((node) => {
-    const [apiVersion = '', kind = ''] = [textOf(childOf(node, 'apiVersion')), textOf(childOf(node, 'kind'))];
+    const apiVersion = (textOf(childOf(node, 'apiVersion'))) ?? '';
+const kind = (textOf(childOf(node, 'kind'))) ?? '';
     // A status is left over from "kubectl get -o yaml", and is not applied.
     const entries = new Map([...node.entries].filter(([key]) => key !== 'status'));
     const reading = toJson({ ...node, entries }, findSchema({ apiVersion, kind }));

@@ -156,7 +156,8 @@ export function parseDirectory(
   const schemas = definitions.map(({ metadata: { uid, generation } }) => `${uid} ${generation}`).join();
   return files.map((file) => {
     if ('problem' in file) return file;
-    const [known, before] = [cache.get(file), budget.chars];
+    const known = cache.get(file);
+const before = budget.chars;
     if (known?.schemas === schemas && known.chars <= before) {
       budget.chars -= known.chars;
       return known.result;

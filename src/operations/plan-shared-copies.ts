@@ -87,7 +87,8 @@ function buildCopy(
 /** Builds the spec of a shared Image's copy. Its source is a member that holds the original, and so has the content. */
 function buildImageSpec(original: Image, { spec: before, status }: Partial<Image>): Image['spec'] {
   const { type, description } = original.spec;
-  const [former, holders] = [before?.source.member, holdersOf(original)];
+  const former = before?.source.member;
+const holders = holdersOf(original);
   const member = status?.digest !== undefined || holders.includes(former ?? '') ? former : holders[0];
   const digest = original.status?.digest;
   return { source: { file: 'shared', member }, digest, type, description };

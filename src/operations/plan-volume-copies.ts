@@ -36,7 +36,8 @@ export function planVolumeCopies(facts: Facts): Step | undefined {
     return fail('NoVolumes', `volume ${late} was attached after the snapshot was taken`);
   for (const part of parts.filter(({ name }) => devices.values().some(({ disk }) => disk?.volume === name))) {
     const name = nameVolumeCopy(to?.name ?? '', part.name);
-    const [original, copy] = [find(part.name), find(name)];
+    const original = find(part.name);
+const copy = find(name);
     if (copy !== undefined) {
       if (!listCreatedVolumes(facts).includes(copy))
         return fail('AlreadyExists', `volume "${name}" already exists; choose another name for the copy`);

@@ -77,7 +77,8 @@ export function waitFor<T extends Awaited>(
 export function waitUntil<T extends Awaited>(
   ...[client, resource, object, isDone, limitMs]: Parameters<typeof waitFor<T>>
 ): Promise<T> {
-  let [lastMs, leftMs] = [systemClock.monotonicMs(), client.troubleMs ?? 20_000];
+  let lastMs = systemClock.monotonicMs();
+let leftMs = client.troubleMs ?? 20_000;
   const check = async (seen: T): Promise<boolean> => {
     if (await isDone(seen)) return true;
     const { reason = '' } = findCondition(seen.status, readyCondition) ?? {};

@@ -123,10 +123,12 @@ async function attempt(
   until: AbortSignal,
 ): Promise<void> {
   using stack = new DisposableStack();
-  const [lost, deleted] = [stack.adopt(new AbortController(), (one) => one.abort()), new AbortController()];
+  const lost = stack.adopt(new AbortController(), (one) => one.abort());
+const deleted = new AbortController();
   const lasting = AbortSignal.any([until, lost.signal]);
   stack.defer(watch(deps.informer, restore, { lost, deleted }));
-  const [{ clusterApi }, { of, to }] = [deps, restore.spec];
+  const { clusterApi } = deps;
+const { of, to } = restore.spec;
   const requester = restore.status?.requester ?? { name: 'system:anonymous', groups: [] };
   // A refill runs with the member's own permissions. Admission has checked that its creator may change the status of
   // every disk.

@@ -81,11 +81,9 @@ export async function receiveAgain<S extends IncomingSnapshot>(
   sender: Sender<S>,
   present: readonly Snapshot[],
 ): Promise<void> {
-  const [job, tag, of] = [
-    startJob(client, 'refresh'),
-    randomBytes(3).toString('hex'),
-    referToTarget(existing),
-  ];
+  const job = startJob(client, 'refresh');
+const tag = randomBytes(3).toString('hex');
+const of = referToTarget(existing);
   const lasting = ignoreCancellation(job);
   const isSame = (own: Snapshot, { name, takenAt }: S): boolean =>
     shortNameOf(own) === name && own.status?.takenAt === takenAt;

@@ -75,7 +75,8 @@ function readWork({ verb, query }: SubresourceRequest): FileWork {
   if (query.has('action')) return readAction(verb, query);
   const path = readPath(query, 'path');
   const isArchive = isTrue(query.get('archive'));
-  const [user, group] = [readId(query, 'user'), readId(query, 'group')];
+  const user = readId(query, 'user');
+const group = readId(query, 'group');
   switch (verb) {
     case 'get':
       return { action: isArchive ? 'pack' : 'get', path };
@@ -98,7 +99,9 @@ function readWork({ verb, query }: SubresourceRequest): FileWork {
  * rejects the request instead of overwriting the file.
  */
 function readAction(verb: SubresourceRequest['verb'], query: URLSearchParams): FileWork {
-  const [action, path, target] = [query.get('action'), readPath(query, 'at'), query.get('target') ?? ''];
+  const action = query.get('action');
+const path = readPath(query, 'at');
+const target = query.get('target') ?? '';
   if (verb === 'get' && action === 'look') return { action, path };
   if (verb === 'update' && action === 'append') return { action, path };
   if (verb === 'update' && action === 'symlink') {
@@ -290,7 +293,9 @@ async function readLine(stream: Readable): Promise<string | undefined> {
 /** Streams the entries, because a guest agent can cheaply invent a million of them for each of many requests. */
 async function* formatEntries(chunks: AsyncIterable<Buffer>): AsyncGenerator<string> {
   const decoder = new StringDecoder();
-  let [rest, separator, bytes] = ['', '', 0];
+  let rest = '';
+let separator = '';
+let bytes = 0;
   yield '{"entries":[';
   for await (const chunk of chunks) {
     const lines = (rest + decoder.write(chunk)).split('\0');

@@ -109,7 +109,8 @@ async function serveExchange(
   parent: AbortSignal,
 ): Promise<void> {
   const { request, query } = asked;
-  const [response, protocol] = [requireUpgrade(asked), chooseProtocol(request, channelProtocols)];
+  const response = requireUpgrade(asked);
+const protocol = chooseProtocol(request, channelProtocols);
   const over = new AbortController();
   const signal = AbortSignal.any([parent, over.signal]);
   const stdin = new PassThrough();

@@ -55,7 +55,8 @@ describe('cluster: healing a member that is cut off', function () {
     assert.match(await runMuster(open(), ['info', 'web']), /^Healed: .* its disk on n3 was abandoned$/m);
     const [first, second, ...more] = runsOf(open(), 'web');
     assert(first !== undefined && second !== undefined && more.length === 0);
-    const [stopped, started] = [(first.untilMs - cutMs) / 1_000, (second.fromMs - cutMs) / 1_000];
+    const stopped = (first.untilMs - cutMs) / 1_000;
+const started = (second.fromMs - cutMs) / 1_000;
     console.log(
       `      stopped after ${stopped.toFixed(1)} s, started after ${started.toFixed(1)} s, bound ${bound} s`,
     );

@@ -45,7 +45,8 @@ describe('cluster: a member that restarts or dies', function () {
     const downMs = Math.floor(Date.now() / 1_000) * 1_000;
     await lab.up(1);
     const gapMs = await eventually('both instances', 120_000, async () => {
-      const [db, app] = [await readStartMs('db'), await readStartMs('app')];
+      const db = await readStartMs('db');
+const app = await readStartMs('app');
       assert(db >= downMs && app >= downMs);
       return app - db;
     });

@@ -5,7 +5,8 @@ import type { Party } from '../support/policy/acl-cases.ts';
 import { BridgeStage, served } from '../support/policy/bridge-stage.ts';
 import { buildAcl, cast } from '../support/policy/cast.ts';
 
-const [listen4, listen6] = ['203.0.113.10', '2001:db8:113::10'];
+const listen4 = '203.0.113.10';
+const listen6 = '2001:db8:113::10';
 const app = (name: string) => ({ instanceSelector: { matchLabels: { app: name } } });
 const allowing = (name: string) => ({
   acls: [

@@ -11,8 +11,11 @@ import { eventually } from '../support/host/test-host.ts';
 
 const signal = new AbortController().signal;
 const mib = 1024 ** 2;
-const [name, volume] = ['default_vm', 'default_vm_1'];
-const [blockCount, blockBytes, strideBytes] = [600, 32 * 1024, 64 * 1024];
+const name = 'default_vm';
+const volume = 'default_vm_1';
+const blockCount = 600;
+const blockBytes = 32 * 1024;
+const strideBytes = 64 * 1024;
 const waitMs = 10 * 60_000;
 const guest = useGuestHost();
 

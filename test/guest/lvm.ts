@@ -73,7 +73,8 @@ for (const [name, settings, source] of [
 }
 
 describe('transfers:', () => {
-  const [here, there] = [() => open('here'), () => open('there', thick)];
+  const here = () => open('here');
+const there = () => open('there', thick);
   before(() => Promise.all([here, there].map((end) => end().apply(createPool()))));
   describeTransfer('thin to thick', here, there);
   describeWholeDisk('lvm', here, there);

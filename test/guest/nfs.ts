@@ -18,7 +18,8 @@ const guest = useGuestHost();
 const describePool = useNfsHosts(guest);
 const { signal } = new AbortController();
 const mib = 1024 ** 2;
-const [gently, byForce] = [{ isTakeover: false }, { isTakeover: true }];
+const gently = { isTakeover: false };
+const byForce = { isTakeover: true };
 const everyone = ['m1', 'm2', 'm3'] as const;
 type Member = (typeof everyone)[number];
 
@@ -26,7 +27,8 @@ type Member = (typeof everyone)[number];
 const { Memory } = (globalThis as unknown as { WebAssembly: { Memory: new (size: object) => Buffer } })
   .WebAssembly; // only the DOM's types have it
 const allocate = (bytes: number) => Buffer.from(new Memory({ initial: mib / 65_536 }).buffer, 0, bytes);
-const [written, read] = [allocate(mib), allocate(mib)];
+const written = allocate(mib);
+const read = allocate(mib);
 
 /** Fills one MiB with a byte, as QEMU writes: directly, and then a flush. */
 async function put(device: string, index: number, byte: number): Promise<void> {

@@ -14,7 +14,8 @@ const pool: PoolRef = {
   member: 'm1',
   settings: { volumeSize: '32MiB', ceph: { user: 'disks' } },
 };
-const [name, twin] = ['default_web_1', 'default_twin_1'];
+const name = 'default_web_1';
+const twin = 'default_twin_1';
 const driverOf = (host: Host) => host.storage.ceph ?? assert.fail('there is no driver ceph');
 const apply = (step: StorageStep) => driverOf(guest.host).apply(pool, step, signal);
 const runIn = (volume: string, script: string, host = guest.host) =>

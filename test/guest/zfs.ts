@@ -90,7 +90,8 @@ describe('a host with zfs:', () => {
 
 function describeZvols(): void {
   const settings = { volumeSize: '64MiB', zfs: { blockMode: true, recordSize: '32KiB' } } as const;
-  const [here, there] = [() => open('zvols', { settings }), () => open('more-zvols', { settings })];
+  const here = () => open('zvols', { settings });
+const there = () => open('more-zvols', { settings });
   const directory = () => open('files', {}, guest.host.storage.dir);
   describeStorageDriver('zfs', () => ({ ...here(), image: guest.smallImage }));
   describe('in use:', () => {
@@ -121,7 +122,8 @@ function describeZvols(): void {
 }
 
 function describeTransfers(): void {
-  const [here, there] = [() => open('here'), () => open('there')];
+  const here = () => open('here');
+const there = () => open('there');
   const directory = () => open('folder', {}, guest.host.storage.dir);
   before(async () => {
     run('modprobe fuse');

@@ -15,7 +15,8 @@ export const damage: Arbitrary<Damage> = fc.record({
 export function damageBytes(bytes: Buffer, damage: Damage | undefined): Buffer {
   if (damage === undefined || bytes.length === 0) return bytes;
   const at = damage.at % bytes.length;
-  const [before, after] = [bytes.subarray(0, at), bytes.subarray(at)];
+  const before = bytes.subarray(0, at);
+const after = bytes.subarray(at);
   switch (damage.act) {
     case 'cut':
       return before;

@@ -124,7 +124,8 @@ describe("slow: built-in answers have the fields that Kubernetes' OpenAPI requir
     return value;
   };
   const check = async (): Promise<void> => {
-    const [checked, input] = [answers, JSON.stringify(answers)];
+    const checked = answers;
+const input = JSON.stringify(answers);
     answers = [];
     const stdout = await runCommand('/usr/bin/python3', ['-c', decodeInPython], { input });
     const found = checked.flatMap(([model, value]) => findViolations(value, model));

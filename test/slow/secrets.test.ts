@@ -32,7 +32,8 @@ describe('cluster: Secrets and ConfigMaps in containers', function () {
   this.timeout(clusterTimeoutMs);
   const cluster = useTestCluster({ name: 'secrets', subnet: 61, members: 2, prepare: applyImage });
   const muster = (line: string) => runMuster(cluster(), line.split(' '));
-  const [system, app] = [driveMachine(cluster, 'system'), driveMachine(cluster, 'app')];
+  const system = driveMachine(cluster, 'system');
+const app = driveMachine(cluster, 'app');
   const both = (check: (one: typeof app) => Promise<unknown>) => Promise.all([system, app].map(check));
   const canary = createCanary();
   const passwordOf = (version: number) => `${canary}-${version}\n"two" `;

@@ -117,7 +117,8 @@ describe('the web page: members, and their failures', function () {
       const direct = await begin('instances', { way: 'link' });
       for (const one of [visit, direct]) one.expect(brokenConnection);
       await direct.see(direct.row('a'), 'Running');
-      const [stranded, other] = [await on('n1'), await on('n3')];
+      const stranded = await on('n1');
+const other = await on('n3');
       await visit.press(`Shell ${other}`);
       await visit.see(visit.find('region', 'Dock'), '#');
       await visit.page.keyboard.type('kept=$((6 * 7)); echo set-$kept\n');

@@ -22,7 +22,8 @@ export async function runTenant(
   random: Random,
   signal: AbortSignal,
 ): Promise<void> {
-  const [pools, networks] = [random.shuffle(tenant.pools), random.shuffle(tenant.networks)];
+  const pools = random.shuffle(tenant.pools);
+const networks = random.shuffle(tenant.networks);
   for (let life = 0; !signal.aborted; life += 1) {
     const guest = new Guest(stage, {
       name: `t${tenant.number}x${life}`,

@@ -70,12 +70,11 @@ export async function startLxdMember(): Promise<LxdMember> {
   const cluster = await DaemonCluster.create();
   assert.equal((await cluster.init('n1')).code, 0);
   await cluster.start('n1', [], 'sim');
-  const [api, directory] = [cluster.api('n1'), path.join(cluster.dataDir('n1'), 'lxd')];
-  const [{ apiVersion }, { signal }, options] = [
-    profiles,
-    new AbortController(),
-    { fieldManager: 'test', isForced: true },
-  ];
+  const api = cluster.api('n1');
+const directory = path.join(cluster.dataDir('n1'), 'lxd');
+  const { apiVersion } = profiles;
+const { signal } = new AbortController();
+const options = { fieldManager: 'test', isForced: true };
   const devices = { root: { type: 'disk', disk: { path: '/', pool: 'local' } } } as const;
   await eventually('a pool and a profile', 30_000, async () => {
     await api.apply(

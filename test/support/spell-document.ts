@@ -98,7 +98,8 @@ export function spellDocument(value: Value, choose: Choose): Buffer {
   function entries(map: Record<string, Value>, indent: string | undefined): string[] {
     const all = Object.entries(map);
     const mergedCount = pick(0, 0, choose(all.length + 1));
-    const [own, merged] = [all.slice(mergedCount), Object.fromEntries(all.slice(0, mergedCount))];
+    const own = all.slice(mergedCount);
+const merged = Object.fromEntries(all.slice(0, mergedCount));
     const overridden = own[0] !== undefined && pick(false, true) ? { [own[0][0]]: 'overridden' } : {};
     const parts = own.map(
       ([key, item]) =>

@@ -36,7 +36,8 @@ export async function readAudit(
   const gaps: string[] = [];
   const isShown = (entry: AuditEntry): boolean => hasPreviews || !isPreview(entry);
   const readLog = async (member: string): Promise<readonly AuditEntry[]> => {
-    let [kept, cursor]: [readonly AuditEntry[], string | undefined] = [[], undefined];
+    let kept: readonly AuditEntry[] = [];
+let cursor: string | undefined;
     for (let pages = 0; pages < maxPages; pages += 1) {
       const page: AuditPage = await request(path, { query: { ...filter, member, since, cursor } });
       [kept, cursor] = [[...kept, ...page.items.filter(isShown)].slice(-maxEntries), page.cursor];

@@ -92,7 +92,8 @@ async function follow(
   set: (objects: Objects<KubernetesObject>) => void,
   stopped: AbortSignal,
 ): Promise<void> {
-  let [isDue, drawnMs] = [false, 0];
+  let isDue = false;
+let drawnMs = 0;
   const draw = (): void => {
     [isDue, drawnMs] = [false, performance.now()];
     const { isLoaded, error } = live;

@@ -7,7 +7,8 @@ import { nameFieldManager } from './write.ts';
 
 /** Below the API's limit for one plan. */
 const maxChanges = 1_000;
-const [maxAttempts, retryMs] = [30, 1_000];
+const maxAttempts = 30;
+const retryMs = 1_000;
 
 export async function requestPlan(writes: readonly Write[]): Promise<Effects> {
   const parts: Plan[] = [];

@@ -62,7 +62,8 @@ const needIds = computed(() => {
 
 /** Returns the objects that depend on this one. For a cluster-scoped object, searches every namespace that the user may see. */
 export function listUsers(reference: Reference): readonly Reference[] {
-  const [id, idsOf] = [identify(reference), needIds.value];
+  const id = identify(reference);
+const idsOf = needIds.value;
   const widestFor = (resource: AnyResource): string | undefined =>
     may({ verb: 'list', resource }) === false ? chosenNamespace.value : undefined;
   const { kind } = reference.resource;

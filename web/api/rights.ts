@@ -6,7 +6,8 @@ import { session, silentSinceMs } from './session.ts';
 const everyMs = 30_000;
 
 function rulesIn(namespace: string): readonly Rule[] | undefined {
-  const [apiVersion, kind] = ['authorization.k8s.io/v1', 'SelfSubjectRulesReview'];
+  const apiVersion = 'authorization.k8s.io/v1';
+const kind = 'SelfSubjectRulesReview';
   return asked<{ status: { resourceRules: readonly Rule[] } }>(
     `/apis/${apiVersion}/selfsubjectrulesreviews`,
     everyMs,

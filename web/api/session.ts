@@ -24,7 +24,8 @@ export async function followSession(): Promise<void> {
 }
 
 async function ask(): Promise<void> {
-  const [askedMs, before] = [Date.now(), session.peek()];
+  const askedMs = Date.now();
+const before = session.peek();
   try {
     const state = await request<SessionState>(path, { signal: AbortSignal.timeout(deadlineMs) });
     silentSinceMs.value = undefined;

@@ -40,7 +40,8 @@ export function openChannel(
     withQuery(`${resourcePath(instances, pane)}/${subresource}`, query),
     isLog ? 'binary.k8s.io' : channelProtocols[0],
   );
-  let [hasOpened, status]: [boolean, Status | undefined] = [false, undefined];
+  let hasOpened = false;
+let status: Status | undefined;
   const timer = setTimeout(() => socket.close(), openMs);
   socket.onopen = () => {
     clearTimeout(timer);

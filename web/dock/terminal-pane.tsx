@@ -42,7 +42,8 @@ export function TerminalPane({ pane, isShown }: PaneProps) {
   useLayoutEffect(() => {
     const element = holder.current;
     if (element === null) return undefined;
-    const [terminal, fit] = [createTerminal(pane), new FitAddon()];
+    const terminal = createTerminal(pane);
+const fit = new FitAddon();
     const session = new TerminalSession(pane, terminal);
     terminal.loadAddon(fit);
     terminal.open(element);

@@ -57,7 +57,9 @@ export function ApplyPage() {
   const text = useSignal('');
   const isBusy = useSignal(false);
   const plan = useSignal<Preview | undefined>(undefined);
-  const [parsed, served, namespace] = [parseYaml(text.value), listServed(), namespaceForNew()];
+  const parsed = parseYaml(text.value);
+const served = listServed();
+const namespace = namespaceForNew();
   const documents = 'error' in parsed ? [] : parsed.documents;
   const subject = { text: text.value, namespace };
   const steps =

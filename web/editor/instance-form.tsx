@@ -39,10 +39,8 @@ export function InstanceForm({ isNew = false, isTemplate = false, ...form }: Ins
   const limit = (name: 'cpu' | 'memory', ofVm: string): string =>
     defaults[name] ?? (isVm ? ofVm : 'Unlimited');
   const profiles = listProfilesOf(edited);
-  const [disk, nic] = [
-    findPrimaryDevice('disk', edited, profiles),
-    findPrimaryDevice('nic', edited, profiles),
-  ];
+  const disk = findPrimaryDevice('disk', edited, profiles);
+const nic = findPrimaryDevice('nic', edited, profiles);
   const pool = formatValue(valueAt(disk.own ?? disk.inherited, ['disk', 'pool']));
   const { driver, dir } = getObject(storagePools, pool)?.spec ?? {};
   const needsQuotas =

@@ -19,7 +19,8 @@ import { defaultRemoteImage } from './instance-form.tsx';
 /** Returns a valid new instance, from `?image=` or like the instance in `?from=`. Undefined until the lists are loaded. */
 export function proposeInstance(): Instance | undefined {
   const namespace = namespaceForNew();
-  const [known, taken] = [listObjects(images, namespace), listObjects(instances, namespace)];
+  const known = listObjects(images, namespace);
+const taken = listObjects(instances, namespace);
   if (!known.isLoaded || !taken.isLoaded) return undefined;
   const usable = known.items.filter((one) => standingOf(one).tone === 'good');
   const image =

@@ -61,7 +61,8 @@ export function Fold({
 }: Omit<FieldProps, 'onChange'> & { readonly children: ComponentChildren }) {
   const isOpen = useSignal(startsOpen);
   const inherited = help.inheritedAt(path);
-  const [error, news] = [help.errorAt(path), help.newsAt(path)];
+  const error = help.errorAt(path);
+const news = help.newsAt(path);
   const summary =
     value === undefined && inherited
       ? `${summarize(inherited.value)}, from ${inherited.from}`
@@ -249,7 +250,9 @@ function Entries({ label, path, schema, value, help, onChange }: FieldProps) {
 
 function Scalar({ label, path, schema, value, help, onChange }: FieldProps) {
   const id = useId();
-  const [error, news, inherited] = [help.errorAt(path), help.newsAt(path), help.inheritedAt(path)];
+  const error = help.errorAt(path);
+const news = help.newsAt(path);
+const inherited = help.inheritedAt(path);
   const choices =
     schema['x-muster-served'] ?? schema.enum ?? (schema.type === 'boolean' ? [true, false] : undefined);
   const text = formatValue(value);

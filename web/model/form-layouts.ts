@@ -210,11 +210,9 @@ export const instanceLayout: Layout = {
   ],
 };
 
-const [cluster, healing, rebalancing] = [
-  clusterSettings(undefined),
-  healingSettings(undefined),
-  rebalancingSettings(),
-];
+const cluster = clusterSettings(undefined);
+const healing = healingSettings(undefined);
+const rebalancing = rebalancingSettings();
 
 export const clusterLayout: Layout = {
   Membership: [

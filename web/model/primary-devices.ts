@@ -27,7 +27,8 @@ export function findPrimaryDevice(
 ): PrimaryDevice {
   const { name: usual, blank, marker } = roles[type];
   const devicesOf = (object: unknown) => Object.entries(asObject(valueAt(object, ['spec', 'devices'])));
-  const [own, inherited] = [new Map(devicesOf(instance)), new Map(profiles.flatMap(devicesOf))];
+  const own = new Map(devicesOf(instance));
+const inherited = new Map(profiles.flatMap(devicesOf));
   const all = new Map([...inherited, ...own]);
   const found = [...all.keys()]
     .sort()

@@ -93,7 +93,8 @@ export async function commitAll<T extends KubernetesObject>(
   onWritten?: (write: Write<T>) => void,
 ): Promise<void> {
   const send = await approve(writes, intent);
-  const [rest, failures] = [writes.values(), [] as string[]];
+  const rest = writes.values();
+const failures = [] as string[];
   const lane = async (): Promise<void> => {
     for (const write of rest)
       try {

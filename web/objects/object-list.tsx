@@ -70,7 +70,8 @@ export function ObjectList({ view, tabs }: { readonly view: View; readonly tabs:
     selection.value.size === 0 ? [] : found.filter(({ metadata }) => selection.value.has(metadata.uid));
   const selected = first === undefined ? [] : [first, ...others];
   const open = objects.get(openKey);
-  const [title, makers] = [titleOf(view), listMakers(view)];
+  const title = titleOf(view);
+const makers = listMakers(view);
   useKeys((key) => {
     if (key === 'Escape' && (open ?? first) !== undefined)
       return () => (open === undefined ? (selection.value = new Set()) : setQuery({ open: '' }));

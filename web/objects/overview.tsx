@@ -130,7 +130,8 @@ function About({ view, object }: OverviewProps) {
 const maxRelated = 12;
 
 function Relations({ view, object }: OverviewProps) {
-  const [needs, users] = [needsOf(object), listUsers(referTo(view.resource, object))];
+  const needs = needsOf(object);
+const users = listUsers(referTo(view.resource, object));
   if (needs.length + users.length === 0) return null;
   const side = (title: string, references: readonly Reference[]) =>
     references.length > 0 && (

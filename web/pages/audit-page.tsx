@@ -52,7 +52,8 @@ const hourMs = 3_600_000;
 
 /** The filters are in the URL. The log has no watch, so it is read again on request. */
 export function AuditPage() {
-  const [answer, readings] = [useSignal<Answer<AuditReading>>({}), useSignal(0)];
+  const answer = useSignal<Answer<AuditReading>>({});
+const readings = useSignal(0);
   const { scope, filter } = readAuditFilter(readQuery, namespace.value);
   const hours = Number(readQuery('hours')) || 1;
   const hasPreviews = readQuery('previews') === 'true';

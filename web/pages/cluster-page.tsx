@@ -37,7 +37,8 @@ import { survivableCondition } from '../../src/api/healing/survivable.ts';
 import type { KubernetesObject } from '../../src/api/meta.ts';
 
 export function ClusterPage() {
-  const [all, placed] = [listObjects(members), listObjects(instances, namespace.value)];
+  const all = listObjects(members);
+const placed = listObjects(instances, namespace.value);
   if (!areProblemsKnown.value)
     return (
       <div class="page">
@@ -150,7 +151,8 @@ function Capacity({ all }: { readonly all: readonly Member[] }) {
   const measured = all.filter((member) => usageOf(member) !== undefined);
   const sumOf = (read: (member: Member) => number | undefined): number =>
     measured.reduce((sum, one) => sum + (read(one) ?? 0), 0);
-  const [cpus, busy] = [sumOf((one) => allocatableOf(one).cpus), sumOf((one) => usageOf(one)?.cpuCount)];
+  const cpus = sumOf((one) => allocatableOf(one).cpus);
+const busy = sumOf((one) => usageOf(one)?.cpuCount);
   const bytes = sumOf(({ status }) => status?.capacity?.memoryBytes);
   const used = sumOf((one) => usageOf(one)?.memoryBytes);
   return (

@@ -18,7 +18,8 @@ import { TopBar } from './top-bar.tsx';
 
 export function Frame() {
   const main = useRef<HTMLElement>(null);
-  const [path, current] = [pathname.value, sectionOf(currentRoute())];
+  const path = pathname.value;
+const current = sectionOf(currentRoute());
   // As after a page load, keyboard focus and screen readers start at the top, unless the view has taken the focus.
   useLayoutEffect(() => {
     main.current?.scrollTo(0, 0);

@@ -60,7 +60,8 @@ function describe({ kind, metadata }: KubernetesObject): string {
 /** An exact name selects only that object: if web is running, `start web` and Enter must not start web-2. */
 function findDeeds(text: string): readonly Hit[] {
   const words = text.split(/\s+/);
-  const [verb, name = ''] = [words.slice(0, -1).join(' '), words.at(-1)];
+  const verb = words.slice(0, -1).join(' ');
+const name = (words.at(-1)) ?? '';
   if (verb === '') return [];
   const found = findObjects(name);
   const named = found.filter(({ object }) => object.metadata.name === name);

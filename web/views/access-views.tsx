@@ -84,7 +84,8 @@ function roleView(resource: typeof builtIn.roles): View<builtIn.Role> {
 }
 
 function listLimits(quota: KubernetesObject): readonly (readonly string[])[] {
-  const [hard, used] = [valueAt(quota, ['spec', 'hard']), valueAt(quota, ['status', 'used'])];
+  const hard = valueAt(quota, ['spec', 'hard']);
+const used = valueAt(quota, ['status', 'used']);
   return Object.entries(asObject(hard)).map(([name, limit]) => [
     name,
     formatValue(isJsonObject(used) ? ownProperty(used, name) : undefined) || '0',

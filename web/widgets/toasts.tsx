@@ -14,7 +14,9 @@ interface Toast {
 }
 
 const toasts = signal<readonly Toast[]>([]);
-const [maxCount, shownMs, undoableMs] = [3, 8_000, 30_000];
+const maxCount = 3;
+const shownMs = 8_000;
+const undoableMs = 30_000;
 
 /** Ends an action whose confirmation the user has cancelled. It is not shown as an error. */
 export class Declined extends Error {}

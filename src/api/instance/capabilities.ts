@@ -24,7 +24,8 @@ export function listDroppedCapabilities({
   add = [],
   drop = [],
 }: InstanceApplicationCapabilities = {}): readonly number[] {
-  const [added, dropped] = [new Set<string>(add), new Set<string>(drop)];
+  const added = new Set<string>(add);
+const dropped = new Set<string>(drop);
   const dropsAll = dropped.has('ALL') && !added.has('ALL');
   return capabilityNames.flatMap((name, number) =>
     (dropsAll || dropped.has(name)) && !added.has(name) ? number : [],

@@ -38,7 +38,9 @@ interface NicSources {
  * Returns the NICs of all placed instances. If the cluster allocates no addresses, those in the instance's status are used.
  */
 export function listTraceNics({ instances, networks, ports, profiles }: NicSources): readonly TraceNic[] {
-  const [profileOf, networkOf, portOf] = [byKey(profiles), byKey(networks), byKey(ports)];
+  const profileOf = byKey(profiles);
+const networkOf = byKey(networks);
+const portOf = byKey(ports);
   return instances.flatMap((instance) => {
     const { name, namespace = defaultNamespace, uid = '', labels = {} } = instance.metadata;
     const { addresses: shown = [], member, state } = instance.status ?? {};

@@ -60,7 +60,8 @@ export const admitCapacity: AdmissionRule = ({ kind, place, object, stored, subr
   // Check a new profile too: an existing instance may have named it before it existed, and now gets its limits.
   if (stored === undefined && plural !== profiles.plural) return undefined;
   if (isDeepStrictEqual(pickDemanding(stored), pickDemanding(object))) return undefined;
-  const [before, after] = [viewStore(store), viewStore(store, { prefix: kind.prefix, place, object })];
+  const before = viewStore(store);
+const after = viewStore(store, { prefix: kind.prefix, place, object });
   const raises = findRaises(listConcerned(before, plural, place), listConcerned(after, plural, place));
   if (raises.length === 0) return undefined;
   const reservations = new Reservations();

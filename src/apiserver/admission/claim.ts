@@ -29,7 +29,8 @@ export const admitClaim: AdmissionRule = ({ kind, place, object, stored, user },
   const problem = isRollout ? undefined : findStrandingMove(before, after, viewStore(store));
   if (problem !== undefined) throw conflict(kind, place.name, problem);
 
-  const [claim, shown] = [findClaim(after), after.status?.claim];
+  const claim = findClaim(after);
+const shown = after.status?.claim;
   const isShown = claim?.action === shown?.action && claim?.holder === shown?.holder;
   if (isShown || findOverwrite(after) !== undefined) return undefined;
   const view = viewStore(store);

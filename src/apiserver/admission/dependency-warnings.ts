@@ -92,7 +92,8 @@ function warnOfDeletion(store: StoreReader, { object }: PendingWrite, mayGet: Ma
 }
 
 function warnOfTrash(store: StoreReader, { object }: PendingWrite): readonly string[] {
-  const [kind, { name }] = [asText(object['kind']), metadataOf(object)];
+  const kind = asText(object['kind']);
+const { name } = metadataOf(object);
   if (kind !== storagePools.kind && kind !== members.kind) return [];
   const { length } = viewStore(store)
     .list(trashItems)

@@ -9,7 +9,8 @@ import { fieldCause, invalidObject } from '../schema/field-cause.ts';
 import type { AdmissionRule } from './admission-rule.ts';
 import { viewStore } from './store-view.ts';
 
-const [clusterPrefix, networkPrefix] = [prefixOf(clusters), prefixOf(networks)];
+const clusterPrefix = prefixOf(clusters);
+const networkPrefix = prefixOf(networks);
 
 /** Refuses encryption that would leave traffic in clear text or cut a member off, and networks that it cannot cover. */
 export const admitEncryption: AdmissionRule = ({ kind, object, place, stored }, { store }) => {

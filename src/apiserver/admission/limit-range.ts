@@ -102,7 +102,8 @@ function checkBounds(request: AdmissionRequest, ranges: readonly Range[], resour
 }
 
 function findProblems(limits: Limits, name: ResourceName, value: number | undefined): string[] {
-  const [min, max] = [limits['min']?.[name], limits['max']?.[name]];
+  const min = limits['min']?.[name];
+const max = limits['max']?.[name];
   if (value === undefined) return [];
   const format = name === 'memory' ? formatBytes : String;
   const is = `but limit is ${format(value)}`;

@@ -72,7 +72,8 @@ function evaluateInstance(member: string, stored: JsonObject, object: JsonObject
   )
     return undefined;
   if (valueAt(stored, ['status', 'move', 'to']) !== member) return problem;
-  const [before, after] = [splitProgress(stored), splitProgress(object)];
+  const before = splitProgress(stored);
+const after = splitProgress(object);
   const isOwn =
     mayEnterPhase('target', before.phase, after.phase) && isDeepStrictEqual(before.rest, after.rest);
   return isOwn ? undefined : 'the target of a move may report only the progress of its copy';
@@ -81,7 +82,8 @@ function evaluateInstance(member: string, stored: JsonObject, object: JsonObject
 function evaluateVolume(member: string, stored: JsonObject, object: JsonObject): string | undefined {
   const problem = evaluatePlaced(member, stored);
   if (problem === undefined || valueAt(stored, ['status', 'move', 'to']) !== member) return problem;
-  const [before, after] = [splitProgress(stored), splitProgress(object)];
+  const before = splitProgress(stored);
+const after = splitProgress(object);
   const isOwn =
     before.phase === 'Copying' &&
     (after.phase === 'Copied' || after.phase === 'Failed') &&

@@ -30,7 +30,8 @@ export const admitProfileLimits: AdmissionRule = (request, deps) => {
     Instance | InstanceSet | undefined
   )[]; // validated before admission
   if (object === undefined || subresource !== undefined) return undefined;
-  const [before, after] = [stored === undefined ? [] : listProfiles(stored), listProfiles(object)];
+  const before = stored === undefined ? [] : listProfiles(stored);
+const after = listProfiles(object);
   if (isDeepStrictEqual(before, after)) return undefined;
   const { profileLimits: recorded = [], ...status } = object.status ?? {};
   const isOfSet =

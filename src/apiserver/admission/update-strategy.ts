@@ -39,7 +39,8 @@ export function checkStrategy(spec: InstanceSetSpec): readonly StatusCause[] {
       ),
     );
   if (malformed.length > 0) return malformed;
-  const [isNoneDown, hasSurge] = [isZero(maxUnavailable), !isZero(maxSurge)];
+  const isNoneDown = isZero(maxUnavailable);
+const hasSurge = !isZero(maxSurge);
   const {
     minReadySeconds = 0,
     progressDeadlineSeconds = defaultDeadlineSeconds,

@@ -25,7 +25,8 @@ export function listDependents(
   // The loop also visits the UIDs that it adds, and so finds indirect dependents.
   for (const owner of deleted)
     for (const key of ownership?.dependentsOf(owner) ?? []) {
-      const [kind, entry] = [kinds.find(({ prefix }) => key.startsWith(prefix)), store.get(key)];
+      const kind = kinds.find(({ prefix }) => key.startsWith(prefix));
+const entry = store.get(key);
       if (kind === undefined || entry === undefined) continue;
       const object = kind.codec.decode(entry);
       const metadata = metadataOf(object);

@@ -42,7 +42,8 @@ export async function readLines(
   const isWanted = ({ changedMs }: Generation, at: number): boolean =>
     changedMs + slackMs >= sinceMs || at === files.length - 1;
   const index = known < 0 ? files.findIndex(isWanted) : known;
-  const [current, next] = [files[index], files[index + 1]];
+  const current = files[index];
+const next = files[index + 1];
   if (current === undefined) return { lines: [], cursor, hasMore: false, tornCount: 0, hasGap: false };
   const start = known < 0 ? 0 : offset;
   const bytes = await readAt(current.file, start, windowBytes);

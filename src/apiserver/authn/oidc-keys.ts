@@ -18,7 +18,8 @@ const cooldownMs = 30_000;
 export function createKeyCache({ fetchKeys, clock, onStale }: KeyCacheDeps): JWTVerifyGetKey {
   let keys: JWTVerifyGetKey | undefined;
   let pending: Promise<JWTVerifyGetKey> | undefined;
-  let [fetchedAtMs, triedAtMs] = [-Infinity, -Infinity];
+  let fetchedAtMs = -Infinity;
+let triedAtMs = -Infinity;
   // Uses the absolute difference, because the wall clock can be set back.
   const isOlder = (atMs: number, limitMs: number): boolean => Math.abs(clock.now() - atMs) >= limitMs;
 

@@ -64,7 +64,8 @@ function isEqualList(left: readonly CelValue[], right: readonly CelValue[]): boo
 function isEqualMap(left: CelMap, right: CelMap): boolean {
   if (left.size !== right.size) return false;
   for (const key of left.keys()) {
-    const [one, other] = [left.get(key), right.get(key)];
+    const one = left.get(key);
+const other = right.get(key);
     if (one === undefined || other === undefined || !isEqual(one, other)) return false;
   }
   return true;
@@ -72,7 +73,8 @@ function isEqualMap(left: CelMap, right: CelMap): boolean {
 
 /** Undefined unless both are numbers; NaN when they have no order. */
 export function compareNumbers(left: CelValue, right: CelValue): number | undefined {
-  const [a, b] = [numberOf(left), numberOf(right)];
+  const a = numberOf(left);
+const b = numberOf(right);
   if (a === undefined || b === undefined) return undefined;
   if (Number.isNaN(a) || Number.isNaN(b)) return Number.NaN;
   // JavaScript compares a bigint with a number exactly.
@@ -132,7 +134,8 @@ export function concatLists(left: List, right: List): List {
     if (!byIdentity.has(key)) byIdentity.set(key, item);
     return key;
   });
-  const [inLeft, inRight] = [new ItemIndex(left.map(identity)), new ItemIndex(keys)];
+  const inLeft = new ItemIndex(left.map(identity));
+const inRight = new ItemIndex(keys);
   const kept = left.map((item) => {
     const twin = inRight.find(identity(item));
     return twin === undefined ? item : (byIdentity.get(twin) ?? item);

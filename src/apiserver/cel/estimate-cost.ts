@@ -58,7 +58,8 @@ function estimate(node: TypedNode, known: Known): Estimate {
       return ofType(memberType(operand, node), operand.cost + 1);
     }
     case 'index': {
-      const [operand, key] = [estimate(node.operand, known), estimate(node.key, known)];
+      const operand = estimate(node.operand, known);
+const key = estimate(node.key, known);
       return ofType(itemTypeOf(operand.type) ?? node.type, operand.cost + key.cost + 1);
     }
     case 'call':
@@ -75,7 +76,8 @@ function estimate(node: TypedNode, known: Known): Estimate {
     case 'or':
       return ofType(node.type, sumCost([estimate(node.left, known), estimate(node.right, known)]));
     case 'conditional': {
-      const [yes, no] = [estimate(node.yes, known), estimate(node.no, known)];
+      const yes = estimate(node.yes, known);
+const no = estimate(node.no, known);
       const larger = yes.size >= no.size ? yes : no;
       return { ...larger, cost: estimate(node.condition, known).cost + Math.max(yes.cost, no.cost) };
     }

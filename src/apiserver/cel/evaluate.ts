@@ -148,7 +148,8 @@ function evaluateMap({ entries }: Kind<'map'>, scope: Scope | undefined, budget:
   budget.spend(aggregateCost.map);
   const seen = new Set<string>();
   const found = entries.flatMap(({ key: keyNode, value: valueNode, isOptional }) => {
-    const [key, value] = [evaluate(keyNode, scope, budget), evaluate(valueNode, scope, budget)];
+    const key = evaluate(keyNode, scope, budget);
+const value = evaluate(valueNode, scope, budget);
     const text = keyText(key);
     if (text === 'x' || typeof key === 'number') throw new CelEvaluationError('unsupported key type');
     if (seen.has(text)) throw new CelEvaluationError(`Failed with repeated key: ${text.slice(1)}`);

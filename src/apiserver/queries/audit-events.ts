@@ -93,7 +93,8 @@ function passOn(
 
 function readFilter(deps: AuditQueryDeps, question: Question): AuditFilter {
   const { parameters, namespace } = question;
-  const [kind, since] = [parameters.get('kind'), parameters.get('since')];
+  const kind = parameters.get('kind');
+const since = parameters.get('since');
   const sinceMs = since === null ? 0 : Date.parse(since);
   if (Number.isNaN(sinceMs))
     throw apiError('BadRequest', 'since must be a time such as 2027-01-31T12:00:00Z');

@@ -94,7 +94,8 @@ function compareCompute(
   if (claims === undefined || isUnchanged) return describe(before, 0);
   const ledger = usage.computeOf(namespace);
   const change = { kind: claims, name, claim };
-  const [total, after] = [ledger.total, ledger.totalWith(change)];
+  const total = ledger.total;
+const after = ledger.totalWith(change);
   return {
     before,
     after: before + after[resource] - total[resource],

@@ -72,7 +72,8 @@ export function createObjectCodec(schema: KindSchema, versions: CodecVersions): 
       if (places?.metadataAt === undefined) return [Buffer.from(encodeJson(dropOwners(open(entry))))];
       const { value, revision } = entry;
       const [from, to] = (places.owners ??= findOwners(value, places.metadataAt));
-      const [head, before] = [value.subarray(0, places.metadataAt), value.subarray(places.metadataAt, from)];
+      const head = value.subarray(0, places.metadataAt);
+const before = value.subarray(places.metadataAt, from);
       return [head, versionMember(revision), before, value.subarray(to)];
     },
     metadataPieces(entry) {

@@ -113,7 +113,8 @@ function readAttributes(
   if (isJsonObject(path)) return { path: asText(path['path']), verb: asText(path['verb']) };
   const attributes = isJsonObject(resource) ? resource : {};
   const given = namespace ?? asText(attributes['namespace']);
-  const [name, subresource] = [asText(attributes['name']), asText(attributes['subresource'])];
+  const name = asText(attributes['name']);
+const subresource = asText(attributes['subresource']);
   return {
     verb: asText(attributes['verb']),
     group: asText(attributes['group']),

@@ -41,7 +41,8 @@ export function validateMetaMaps(metadata: JsonObject, path = 'metadata'): Statu
 /** Returns the metadata changes that an update may not make. */
 export function validateObjectMetaUpdate(metadata: JsonObject, stored: JsonObject): StatusCause[] {
   const fixed = ['name', 'namespace', 'uid'].filter((key) => {
-    const [before, after] = [ownProperty(stored, key), ownProperty(metadata, key)];
+    const before = ownProperty(stored, key);
+const after = ownProperty(metadata, key);
     return before !== undefined && after !== before;
   });
   return [

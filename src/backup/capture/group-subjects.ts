@@ -72,7 +72,8 @@ function connect(subjects: Group, attachments: readonly Attachment[]): readonly 
     return root;
   };
   for (const [instance, volume] of attachments) {
-    const [from, to] = [findRoot(instance), findRoot(volume)];
+    const from = findRoot(instance);
+const to = findRoot(volume);
     if (from !== to) parents.set(from, to);
   }
   return [...Map.groupBy(subjects, ({ uid }) => findRoot(uid)).values()];

@@ -65,7 +65,8 @@ export async function takeSocket(
   directory: string,
   { to, undo = false }: { readonly to: string; readonly undo?: boolean },
 ): Promise<void> {
-  const [file, target] = [path.resolve(directory, 'unix.socket'), path.resolve(to)];
+  const file = path.resolve(directory, 'unix.socket');
+const target = path.resolve(to);
   const isLinked = (await readlink(file).catch(() => undefined)) === target;
   if (undo) {
     if (!isLinked) throw new UsageError(`${file} is not a link to ${target}`);

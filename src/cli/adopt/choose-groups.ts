@@ -66,7 +66,8 @@ function formGroups({ instances, volumes }: Plan): readonly Group[] {
   const left = new Set(instances);
   const groups: Group[] = [];
   for (const first of left) {
-    const [together, used] = [new Set([first]), new Set<PlannedVolume>()];
+    const together = new Set([first]);
+const used = new Set<PlannedVolume>();
     for (const one of together) {
       left.delete(one);
       const fresh = one.volumes.filter((volume) => !used.has(volume));

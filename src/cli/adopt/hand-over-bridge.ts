@@ -45,7 +45,8 @@ export async function handOverBridge(adoption: Adoption, bridge: PlannedBridge):
 
 async function takeSubnet(adoption: Adoption, bridge: PlannedBridge, old: LxdNetwork): Promise<void> {
   const { clusterApi, signal } = adoption;
-  const [from, to] = [bridge.borrowed.object.metadata.name, bridge.own.object.metadata.name];
+  const from = bridge.borrowed.object.metadata.name;
+const to = bridge.own.object.metadata.name;
   await pauseUsers(adoption, from, true);
   const emptied = Object.fromEntries(
     Object.keys(old.config ?? {})
@@ -67,7 +68,8 @@ async function takeSubnet(adoption: Adoption, bridge: PlannedBridge, old: LxdNet
 }
 
 export async function giveBackBridge(adoption: Adoption, bridge: PlannedBridge): Promise<void> {
-  const [from, to] = [bridge.own.object.metadata.name, bridge.borrowed.object.metadata.name];
+  const from = bridge.own.object.metadata.name;
+const to = bridge.borrowed.object.metadata.name;
   const strangers = (await listUsers(adoption, from, false)).filter(
     ({ metadata }) => metadata.labels?.[sourceLabel] !== adoption.inventory.server.id,
   );

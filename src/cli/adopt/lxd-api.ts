@@ -36,7 +36,8 @@ interface Operation {
 
 const silenceMs = 120_000;
 const operationWaitSeconds = 30;
-const [succeeded, firstFailure] = [200, 400];
+const succeeded = 200;
+const firstFailure = 400;
 
 /** The API that LXD and Incus have in common. Paths are relative to `/1.0`. */
 export class LxdApi {

@@ -26,10 +26,8 @@ export async function listMissingSnapshots(
   const missing = [];
   for (const [index, fitted] of fitSnapshots(originals, systemClock.now()).snapshots.entries()) {
     const named = nameSnapshotOf(disk, fitted.name);
-    const [known, original = { name: '' }] = [
-      await clusterApi.get(snapshots, named, signal),
-      originals[index],
-    ];
+    const known = await clusterApi.get(snapshots, named, signal);
+const original = (originals[index]) ?? { name: '' };
     // Handle the Snapshots that a killed run left. Delete one that awaits an export, which would never finish. Wait for any
     // other, because the disk must not change while it is pending.
     if (known?.spec.image !== undefined && known.status?.takenAt === undefined)

@@ -23,7 +23,8 @@ export async function grantRole(
   flags: ScopeFlags,
 ): Promise<void> {
   const { clusterApi, signal } = connection;
-  const [subject, scope] = [parseSubject(who), readScope(connection, flags)];
+  const subject = parseSubject(who);
+const scope = readScope(connection, flags);
   const roleRef = findRole(word, scope);
   const { namespace, instance } = scope;
   const place = {
@@ -76,7 +77,8 @@ export async function revoke(
   }
   const { clusterApi, signal } = connection;
   const scope = readScope(connection, flags);
-  const [named, role] = [formatSubject(parseSubject(who)), findRole(word, scope)];
+  const named = formatSubject(parseSubject(who));
+const role = findRole(word, scope);
   const { namespace } = scope;
   const resource = namespace === undefined ? clusterRoleBindings : roleBindings;
   const { items } = await clusterApi.list(resource, namespace === undefined ? {} : { namespace }, signal);

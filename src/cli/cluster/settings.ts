@@ -95,7 +95,8 @@ async function changeMemberSettings(name: string, values: Values, flags: GlobalF
 }
 
 async function changeClusterSettings(values: Values, flags: GlobalFlags): Promise<void> {
-  const [spec, proxy] = [clusterChangeFor(values), translateProxyKeys(values)];
+  const spec = clusterChangeFor(values);
+const proxy = translateProxyKeys(values);
   await withCluster(flags.kubeconfig, (connection) => changeCluster(connection, spec, proxy));
 }
 

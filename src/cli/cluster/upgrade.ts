@@ -125,7 +125,9 @@ async function cancel(
  * host stops.
  */
 async function follow(request: string, { kubeconfig }: GlobalFlags): Promise<void> {
-  let [shown, heardMs, isTakenUp] = ['', performance.now(), false];
+  let shown = '';
+let heardMs = performance.now();
+let isTakenUp = false;
   await pollUntil({}, lookEveryMs, async () => {
     const seen = await withCluster(kubeconfig, readUpgrade, answerMs).catch((error: unknown) => {
       if (performance.now() - heardMs < timeoutMs) return 'silent' as const;

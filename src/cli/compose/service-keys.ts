@@ -151,7 +151,8 @@ export function translateService(
   const spec: InstanceSpec = isOneShot ? { boot: { restartPolicy: 'OnFailure' } } : {};
   const given = new Map(flatten(service, ''));
   for (const [key, rule] of rules) {
-    const [node, path] = [given.get(key), service.pathOf(key)];
+    const node = given.get(key);
+const path = service.pathOf(key);
     if (node === undefined) continue;
     if (node.kind !== 'scalar')
       charge(itemChars * (node.kind === 'mapping' ? node.entries.size : node.items.length), node);
@@ -216,7 +217,8 @@ function readLabels(setting: Setting): void {
 }
 
 function readGracePeriod(setting: Setting): void {
-  const [seconds, max] = [readSeconds(readText(setting)), 3_600];
+  const seconds = readSeconds(readText(setting));
+const max = 3_600;
   if (seconds === undefined) {
     setting.note(`${quote(readText(setting))} is not valid`);
     return;

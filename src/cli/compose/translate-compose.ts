@@ -104,7 +104,8 @@ async function readVariables(
   { variables, readEnvFile, directory }: ComposeOptions,
   note: Scope['note'],
 ): Promise<{ readonly scope: Scope; readonly name: string }> {
-  const [ofShell, ofFile] = [new Map(Object.entries(variables)), new Map<string, string>()];
+  const ofShell = new Map(Object.entries(variables));
+const ofFile = new Map<string, string>();
   const shell: Scope = { lookUp: (name) => ofShell.get(name), charge: createCharge(), note };
   const file = await readEnvFile('.env');
   if (file !== undefined) parseEnvFile(file, shell, ofFile);
@@ -245,7 +246,8 @@ function withoutPorts(spec: InstanceSpec, note: () => void): InstanceSpec {
 }
 
 function explainSkipping(service: Fields, { lookUp, note }: Scope): string | undefined {
-  const [profiles, active] = [service.textList('profiles'), lookUp('COMPOSE_PROFILES')?.split(',') ?? []];
+  const profiles = service.textList('profiles');
+const active = lookUp('COMPOSE_PROFILES')?.split(',') ?? [];
   if (profiles.length > 0 && !active.some((one) => one === '*' || profiles.includes(one.trim())))
     return 'it runs only with a profile; set COMPOSE_PROFILES to include it';
   const image = service.text('image') ?? '';
@@ -317,7 +319,8 @@ async function addSecrets(
   { spec, ofFiles }: Pick<Environment, 'ofFiles'> & { readonly spec: InstanceSpec },
   { project, scope, options }: Translation,
 ): Promise<readonly Secret[]> {
-  const [node, path] = [service.node('secrets'), service.pathOf('secrets')];
+  const node = service.node('secrets');
+const path = service.pathOf('secrets');
   const setting = node && { node, path, project, spec, note: (text: string) => scope.note(path, text) };
   const created = setting ? await readSecrets(setting, scope, options.readSecretFile) : [];
   if (ofFiles.length === 0) return created;

@@ -65,11 +65,9 @@ function evaluateLock(schedule: BackupSchedule, nowMs: number): readonly Finding
 function evaluateDrill({ metadata: { name }, status }: BackupSchedule): readonly Finding[] {
   const last = status?.drill?.lastRun;
   if (last === undefined) return [];
-  const [subject, message, command] = [
-    `drill ${name}`,
-    `${last.startedAt}: ${last.message}`,
-    `muster backup drill ${name}`,
-  ];
+  const subject = `drill ${name}`;
+const message = `${last.startedAt}: ${last.message}`;
+const command = `muster backup drill ${name}`;
   if (last.state === 'Failed')
     return [bad(subject, message, `fix the problem, take a backup, then run: ${command}`)];
   return [last.state === 'Passed' ? good(subject, message) : warning(subject, message, command)];

@@ -61,7 +61,8 @@ function follow(
   { source, clock, report, endMs }: BringUpDeps,
   run: { isStartedHere: boolean },
 ): Promise<HostState> {
-  let [told, failedLooks] = ['', 0];
+  let told = '';
+let failedLooks = 0;
   return pollUntil({ clock }, lookEveryMs, async () => {
     if (clock.now() >= endMs) throw new Error('it was not ready within --timeout');
     const { state, message, isReached } = await look(host, goal, source);

@@ -41,7 +41,8 @@ export function parseOvf(text: string, fileName: string): Appliance {
   const [root, ...others] = ofType(types.disk).map((item) => describeDisk(envelope, item));
   if (root?.name === undefined) throw new Error('its first disk has no file in the archive');
   if (root.refusal !== undefined) throw new Error(`its disk ${showText(root.name)} ${root.refusal}`);
-  const [[cpu], [memory]] = [ofType(types.cpu), ofType(types.memory)];
+  const [cpu] = ofType(types.cpu);
+const [memory] = ofType(types.memory);
   const size = `${Math.ceil(root.bytes / mebibyte)}MiB`;
   const instance: LxdInstance = {
     name: textOf(system, 'Name') ?? attributeOf(system, 'id') ?? fileName,

@@ -35,7 +35,8 @@ export interface Spool extends AsyncDisposable {
 
 export async function openSpool(): Promise<Spool> {
   const file = await openScratchFile();
-  let [end, checkedEnd] = [0, 0];
+  let end = 0;
+let checkedEnd = 0;
   return {
     async append(bytes) {
       if (end >= checkedEnd) checkedEnd = end + Math.min(await requireSpace(), recheckBytes);

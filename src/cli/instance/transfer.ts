@@ -67,7 +67,8 @@ export function transferVolume(
   flags: TransferFlags & { readonly destinationTarget?: string },
 ): Promise<void> {
   const { from, to, original, copy } = parseWords(source, target);
-  const [[, name = '', ...snapshot], [pool = '', newName]] = [original.split('/'), copy.split('/')];
+  const [, name = '', ...snapshot] = original.split('/');
+const [pool = '', newName] = copy.split('/');
   if (name === '' || pool === '' || snapshot.length > 0)
     throw new UsageError('between clusters, write POOL/VOLUME for both, with LINK: before one of them');
   const spec = { of: { kind: 'StorageVolume', name }, from, to, mode, name: newName, pool } as const;

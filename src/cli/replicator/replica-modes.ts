@@ -103,7 +103,8 @@ async function checkOther(
   const other = createClusterApi({ ...linkEndpoint(endpoint, link), fieldValidation: 'Strict' });
   try {
     const state = readReplicaState(await other.get(namespaces, { name }, signal));
-    const [theirs, ours] = [await listDisks(other, name, signal), await listDisks(clusterApi, name, signal)];
+    const theirs = await listDisks(other, name, signal);
+const ours = await listDisks(clusterApi, name, signal);
     const problem = evaluatePromotion({ ...state, ...roles, theirs, ours });
     if (problem !== undefined) throw new UsageError(`in cluster ${link} ${problem}, or pass --force`);
   } catch (error) {

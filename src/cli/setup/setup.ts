@@ -6,7 +6,9 @@ import { findNpmRelease } from '../../base/npm-release.ts';
 import { findReleaseRoot } from '../../base/release-root.ts';
 import { UsageError } from '../../base/usage-error.ts';
 
-const [groupWrite, otherWrite, sticky] = [0o020, 0o002, 0o1000];
+const groupWrite = 0o020;
+const otherWrite = 0o002;
+const sticky = 0o1000;
 
 /** Prepares this host to run a member from the npm package. packaging/setup-host does the work. */
 export async function setUpHost({ minimal }: { readonly minimal?: true }): Promise<void> {

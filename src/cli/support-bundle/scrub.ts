@@ -23,7 +23,8 @@ const shapes: readonly (readonly [RegExp, string])[] = [
  */
 export function createScrub({ kept, withheld }: Tally): Scrub {
   const wordsOf = (texts: readonly string[]) => new Set(texts.flatMap((text) => text.match(word) ?? []));
-  const [secret, shown] = [wordsOf(withheld), wordsOf(kept)];
+  const secret = wordsOf(withheld);
+const shown = wordsOf(kept);
   return (text) =>
     shapes
       .reduce((rest, [shape, instead]) => rest.replace(shape, instead), text)

@@ -25,7 +25,8 @@ export async function moveVolume(
   if (namesLink(source, target) && !isSameNamespace)
     throw new UsageError('--target-project cannot be used with a linked cluster');
   if (namesLink(source, target)) return transferVolume(connection, 'Move', [source, target], flags);
-  const [[fromPool, fromName], [pool, name]] = [parseWord(source), parseWord(target)];
+  const [fromPool, fromName] = parseWord(source);
+const [pool, name] = parseWord(target);
   const volume = await getVolume(connection, fromPool, fromName, flags);
   requireMade(volume);
   await requirePlace(connection, pool, member);

@@ -88,7 +88,8 @@ async function checkClosedSegments(
   for (const name of names) {
     const groups = closedName.exec(name)?.groups;
     if (groups === undefined) continue;
-    const [first, last] = [Number(groups['first']), Number(groups['last'])];
+    const first = Number(groups['first']);
+const last = Number(groups['last']);
     // Skip segments that the snapshot covers. Raft keeps them for lagging followers, and does not need them to start.
     if (last <= snapshotIndex) continue;
     if (isFirst ? first > expected : first !== expected) {

@@ -147,7 +147,8 @@ function buildSnapshots({ informers }: World, instance: Instance, nowMs: number)
   const next = instance.status?.standby?.next;
   if (next === undefined) return [];
   const { name: owner, namespace = 'default' } = instance.metadata;
-  const [request, disks] = [{ ...nameRound(next), namespace, owner, nowMs }, listCopiedDisks(instance, next)];
+  const request = { ...nameRound(next), namespace, owner, nowMs };
+const disks = listCopiedDisks(instance, next);
   const { backup } = expandPresent(instance, (name) => informers.profiles.get(keyBeside(instance, name)));
   const { newest = 0 } = informers.members.get(instance.status?.member ?? '')?.status?.featureLevels ?? {};
   // A member of release 0.4.0 runs the backup commands for every group.

@@ -29,7 +29,8 @@ export const plan: Phase = async (context) => {
   if (originals.some(({ found }) => isUnmodifiedReplica(found, status.sourceSince))) return 'Tidying';
   status.disks = originals.map(({ kind, name, found }) => ({ kind, name, uid: found.metadata.uid ?? '' }));
   for (const [index, { copy }] of listPairs(context).entries()) {
-    const [original, existing] = [originals[index]?.found, await target.getDisk(copy)];
+    const original = originals[index]?.found;
+const existing = await target.getDisk(copy);
     refuse(original && existing && evaluateExisting(spec, original, existing));
   }
   if (spec.mode === 'Refresh') await requireUnmounted(context);

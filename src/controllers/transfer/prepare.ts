@@ -94,7 +94,8 @@ async function carryProfiles(
   const { spec, target } = context;
   const ours = await target.readProfiles();
   for (const name of instanceProfiles(original.spec)) {
-    const [wanted, existing] = [theirs(name), ours(name)];
+    const wanted = theirs(name);
+const existing = ours(name);
     if (wanted === undefined) continue;
     if (existing === undefined) {
       const metadata = { name, annotations: { [carriedAnnotation]: 'true' } };

@@ -92,7 +92,8 @@ export function onUserCount<T extends KubernetesObject>(
     instance === undefined ? [] : references.keysNamedBy(instance, resource);
   const toKeys = (change: InformerChange<Instance>): readonly string[] => {
     if (!isOtherSpec(change)) return [];
-    const [before, after] = [namedBy(change.before), namedBy(change.after)];
+    const before = namedBy(change.before);
+const after = namedBy(change.after);
     return [...before, ...after].filter((key) => before.includes(key) !== after.includes(key));
   };
   const [shared, others] = relatedKeys(instances, toKeys).split(

@@ -128,7 +128,8 @@ function serveHttps(
     refreshCertificates: () => pinned.refresh(),
     async serve(exchange, user, checks) {
       // HTTP/2's request and response have the methods of HTTP/1.1's that the adapter uses.
-      const [request, response] = [exchange.request as IncomingMessage, exchange.response as ServerResponse];
+      const request = exchange.request as IncomingMessage;
+const response = exchange.response as ServerResponse;
       await (
         await load()
       ).serve(request, response, { ...describeCaller(deps, exchange, user ?? anonymousUser), ...checks });

@@ -70,7 +70,8 @@ export function createCephAgent(deps: CephAgentDeps): Reconcile {
   }
 
   return async (_key, signal) => {
-    const [cluster, member] = [cephClusters.get(cephName), members.get(memberName)];
+    const cluster = cephClusters.get(cephName);
+const member = members.get(memberName);
     // Ceph is left untouched while the API does not know the cluster or the member.
     if (cluster === undefined || member === undefined) return undefined;
     await cephDisks.synced;

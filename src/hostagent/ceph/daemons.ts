@@ -107,7 +107,8 @@ export class Daemons {
   }
 
   async #rotateLog(name: string, pid: number): Promise<void> {
-    const [log, output] = [this.#fileOf(name, 'log'), this.#fileOf(name, 'out')];
+    const log = this.#fileOf(name, 'log');
+const output = this.#fileOf(name, 'out');
     if ((await sizeOf(output)) > logBytes) await truncate(output);
     if ((await sizeOf(log)) <= logBytes) return;
     await rename(log, `${log}.1`);

@@ -69,7 +69,8 @@ async function makeStore(
   { fsid, isFirst }: Founding,
   signal: AbortSignal,
 ): Promise<void> {
-  const [draft, map] = [placeOf(tools, 'mon.new'), placeOf(tools, 'monmap')];
+  const draft = placeOf(tools, 'mon.new');
+const map = placeOf(tools, 'monmap');
   await Promise.all([draft, map].map((path) => rm(path, { recursive: true, force: true })));
   const own = ['--addv', name, formatMonitorAddress(address)];
   if (isFirst)

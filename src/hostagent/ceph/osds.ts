@@ -80,7 +80,8 @@ async function takeUp(tools: CephTools, disk: CephDisk, data: string, signal: Ab
 
 async function format(tools: CephTools, disk: CephDisk, data: string, signal: AbortSignal): Promise<string> {
   const { commands } = tools;
-  const [uid, { path }] = [uidOf(disk), disk.spec];
+  const uid = uidOf(disk);
+const { path } = disk.spec;
   await refuseLockedDisk(path);
   if (await isBusy(path)) throw new HostError('InUse', `${path} is in use`);
   // The disk has this OSD's label if an earlier attempt was interrupted.

@@ -109,7 +109,8 @@ export function planNoout(
   { osdmap }: CephState,
 ): { readonly orders: readonly Order[]; readonly ownsNoout: true | undefined } {
   const isSet = osdmap.flags?.split(',').includes('noout') === true;
-  const [isWanted, isOwned] = [status?.awaitsMembers === true, status?.report?.ownsNoout === true];
+  const isWanted = status?.awaitsMembers === true;
+const isOwned = status?.report?.ownsNoout === true;
   const orders = isOwned && isWanted !== isSet ? [['osd', isWanted ? 'set' : 'unset', 'noout']] : [];
   return { orders, ownsNoout: (isSet ? isOwned : isWanted) || undefined };
 }

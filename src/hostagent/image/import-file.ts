@@ -53,7 +53,8 @@ export async function openImportFile(
 }
 
 async function locate(directory: string, { namespace, file }: ImportFile): Promise<string> {
-  const [own, shared] = [join(directory, namespace, file), join(directory, 'default', file)];
+  const own = join(directory, namespace, file);
+const shared = join(directory, 'default', file);
   // Errors are ignored here. The fallback is the namespace's own path, and opening that reports them.
   const [ownEntry, sharedEntry] = await Promise.all(
     [own, shared].map((path) => lstat(path).catch(() => undefined)),

@@ -149,7 +149,8 @@ function mayAwaitUpload({ clock, hasUpload }: ImportDeps, stored: Image): boolea
 }
 
 function noteFailure({ clock, failures }: ImportDeps, stored: Image, error: unknown): number {
-  const [key, desired] = [keyOf(stored), attemptOf(stored)];
+  const key = keyOf(stored);
+const desired = attemptOf(stored);
   const before = failures.get(key);
   const count = isDeepStrictEqual(before?.desired, desired) ? (before?.count ?? 0) + 1 : 0;
   const backoffMs = Math.min(

@@ -46,7 +46,9 @@ export function createWireGuardLoop(
   /** The number of passes since encryption was turned on. A network that was being set up then may still add a tunnel. */
   let passes = 0;
   const queue = queueOf(deps, 'WireGuard', 1, async (_key, signal) => {
-    const [cluster, member, device] = [clusters.get(clusterName), members.get(memberName), host.wireGuard];
+    const cluster = clusters.get(clusterName);
+const member = members.get(memberName);
+const device = host.wireGuard;
     // A member that has lost its objects must not fall back to clear text, nor lose its key.
     if (cluster === undefined || member === undefined || device === undefined) return undefined;
     const isOn = findWireGuardPort(cluster) !== undefined;

@@ -200,7 +200,8 @@ async function requireOwnDisk(
   volume: string,
   parts: InstanceParts,
 ): Promise<void> {
-  const [pool, record] = [parts.pool.metadata.name, await records.get(volume)];
+  const pool = parts.pool.metadata.name;
+const record = await records.get(volume);
   const isMade = typeof record === 'object' && record.disk?.isMade === true && record.disk.pool === pool;
   if (!isMade || parts.machine === undefined || (await disks.isShared(pool)))
     throw new HostError(

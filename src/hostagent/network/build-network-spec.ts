@@ -19,11 +19,9 @@ export function buildNetworkSpec(network: Network, memberName: string, cluster?:
   const part = network.spec.members?.find((member) => member.name === memberName);
   const externalInterfaces = part?.externalInterfaces ?? [];
   const node = findNode(network, memberName);
-  const [ipv4, ipv6, tunnel] = [
-    buildIpv4(network, node),
-    buildIpv6(network, node),
-    encrypt(buildTunnel(network, node), memberName, cluster),
-  ];
+  const ipv4 = buildIpv4(network, node);
+const ipv6 = buildIpv6(network, node);
+const tunnel = encrypt(buildTunnel(network, node), memberName, cluster);
   const peers = network.status?.peers?.map(networkInterfaceName);
   const parent = parentOn(network, memberName);
   return {

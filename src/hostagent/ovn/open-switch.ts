@@ -55,7 +55,8 @@ export async function ensureOwnSwitch(
   signal: AbortSignal,
 ): Promise<Switch> {
   const { commands, directory } = tools;
-  const [file, socket] = [join(directory, 'switch.db'), join(directory, 'db.sock')];
+  const file = join(directory, 'switch.db');
+const socket = join(directory, 'db.sock');
   const schema = await findSchema('openvswitch/vswitch');
   const run = (program: string, ...args: string[]) => commands.run({ program, args }, signal);
   if (!(await isThere(file))) {

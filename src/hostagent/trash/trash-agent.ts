@@ -91,7 +91,8 @@ async function renameDisk(
   signal: AbortSignal,
 ): Promise<WorkResult | undefined> {
   const { disks } = deps;
-  const [{ pool }, volume] = [stored.spec, readTrashDisk(stored)];
+  const { pool } = stored.spec;
+const volume = readTrashDisk(stored);
   const request = { doing: 'restoring it from the trash', wake: () => deps.wake(stored) };
   if (disks.isBusy(volume) || disks.isBusy(to)) return soon;
   if (await disks.has(pool, volume, signal)) {

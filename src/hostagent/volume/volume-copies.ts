@@ -79,7 +79,8 @@ export class VolumeCopies {
       const volume = await clusterApi.get(storageVolumes, { ...metadata, name }, signal);
       if (volume === undefined || volume.status?.member !== status?.member)
         throw new HostError('Unavailable', `joining volume ${name}: it is not on the instance's member`);
-      const [id, { pool }] = [volumeIdOf(volume), volume.spec];
+      const id = volumeIdOf(volume);
+const { pool } = volume.spec;
       const open = async (): Promise<string> => {
         const record = { pool, isMade: true, epoch: volume.status?.epoch ?? 0, arrivesWith: metadata.name };
         await records.put(id, { ...record, isJoined: true });

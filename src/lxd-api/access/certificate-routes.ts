@@ -94,7 +94,8 @@ async function addCertificate(call: Call): Promise<Reply> {
   const token = body.text('trust_token') ?? body.text('password');
   if (!isTrusted(call)) return logIn(call, token ?? '', body.text('name'));
   const client = readClient(body);
-  const [certificate, wantsToken] = [readCertificate(body), body.flag('token') === true];
+  const certificate = readCertificate(body);
+const wantsToken = body.flag('token') === true;
   body.finish(['password']);
   if (wantsToken && certificate !== undefined)
     throw new LxdError(400, "Can't use certificate if token is requested");

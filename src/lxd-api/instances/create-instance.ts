@@ -95,7 +95,8 @@ async function draftInstance(call: Call, body: Body, empty: Instance, isCopy: bo
 }
 
 function createFromImage(call: Call, body: Body, draft: Instance): Reply {
-  const [source, type] = [body.object('source'), readType(call, body)];
+  const source = body.object('source');
+const type = readType(call, body);
   return startOn(call, draft, 'Creating instance', async (lasting, report) => {
     const progress = (text: string): void => report({ download_progress: text });
     const image =

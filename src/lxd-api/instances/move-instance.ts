@@ -27,11 +27,10 @@ const migrating = 'Migrating instance';
 /** `POST /instances/NAME` renames, or with `migration` and `?target=` moves to another member. */
 export async function moveInstance(call: Call): Promise<Reply> {
   const [instance, body] = await Promise.all([getInstance(call), call.readBody()]);
-  const [name, isMigration] = [
-    checkName('instance', body.text('name') ?? instance.metadata.name),
-    body.flag('migration'),
-  ];
-  const [project, pool] = [body.text('project'), toObjectName(body.text('pool') ?? '') || undefined];
+  const name = checkName('instance', body.text('name') ?? instance.metadata.name);
+const isMigration = body.flag('migration');
+  const project = body.text('project');
+const pool = toObjectName(body.text('pool') ?? '') || undefined;
   const withoutSnapshots = [body.flag('instance_only'), body.flag('container_only')].includes(true);
   // `migration.stateful` decides whether a VM moves live.
   body.finish(['live', 'allow_inconsistent', 'target']);

@@ -22,7 +22,8 @@ import { diskTimeoutMs, resourcesOf, startOn } from './follow.ts';
 import { getInstance, readSurroundings } from './read-surroundings.ts';
 import { readOnlyFields } from './write-layer.ts';
 
-const [all, one] = ['/instances/:name/snapshots', '/instances/:name/snapshots/:snapshot'];
+const all = '/instances/:name/snapshots';
+const one = '/instances/:name/snapshots/:snapshot';
 
 export const snapshotRoutes: readonly Route[] = [
   { method: 'GET', path: all, handle: listViews },

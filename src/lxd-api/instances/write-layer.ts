@@ -92,7 +92,8 @@ export async function writeLayer<T extends Instance | Profile>(
 async function checkAddresses(call: Call, nic: InstanceDeviceNic): Promise<void> {
   const { status } = (await findObject(call, networks, nic.network).catch(ignoreReasons('Forbidden'))) ?? {};
   for (const field of ['ipv4Address', 'ipv6Address'] as const) {
-    const [address, subnet] = [nic[field], status?.[field]];
+    const address = nic[field];
+const subnet = status?.[field];
     if (
       address !== undefined &&
       subnet !== undefined &&

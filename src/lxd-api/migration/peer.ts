@@ -41,7 +41,8 @@ export function startMigration(
   const { clock } = call;
   const sockets = new Websockets(['control', 'fs']);
   const failed = new AbortController();
-  const [theirs, confirmed] = [Promise.withResolvers<Header>(), Promise.withResolvers<undefined>()];
+  const theirs = Promise.withResolvers<Header>();
+const confirmed = Promise.withResolvers<undefined>();
   // A text message ends each run of rsync, and the next one's data may follow at once.
   const messages = new PassThrough({ objectMode: true });
   const beganMs = clock.monotonicMs();
@@ -79,7 +80,8 @@ export function startMigration(
   }
 
   async function sync(moving: Call, path: string): Promise<void> {
-    const [stdin, stdout] = [Readable.from(readRun(), { objectMode: false }), sockets.writeTo('fs', touch)];
+    const stdin = Readable.from(readRun(), { objectMode: false });
+const stdout = sockets.writeTo('fs', touch);
     const program = await openSession(moving, path, { stdin, stdout, stderr: sockets.writeTo('') });
     try {
       await orAborted(program.ended, moving.signal);

@@ -34,7 +34,8 @@ export async function planSnapshots(
   const planned: PlannedSnapshot[] = [];
   for (const snapshot of snapshots) {
     const { name: offered = '', createdSeconds = 0, expirySeconds = 0 } = snapshot;
-    const [name, body] = [checkName('snapshot', offered), toBody(snapshot)];
+    const name = checkName('snapshot', offered);
+const body = toBody(snapshot);
     try {
       const wanted = { ...readLayer(body), ephemeral: false, profiles: readProfiles(body) ?? [] };
       const blank = { ...instance, spec: { profiles: [...wanted.profiles] } };

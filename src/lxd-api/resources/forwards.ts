@@ -48,7 +48,8 @@ export const forwardRoutes: RouteGroup = {
     { method: 'POST', path: '/networks/:name/forwards', handle: createForward },
     { method: 'GET', path, handle: async (call) => show(viewForward(await getGroup(call))) },
     ...updateRoutes(path, async (call, merge) => {
-      const [network, [forward, ...others]] = [await getNetwork(call), await getGroup(call)];
+      const network = await getNetwork(call);
+const [forward, ...others] = await getGroup(call);
       await changeOrRevert(call, networkForwards, forward, {
         change(stored) {
           const { targets } = stored.spec;
@@ -101,7 +102,8 @@ async function getGroup(call: Call): Promise<Group> {
 }
 
 async function createForward(call: Call): Promise<Reply> {
-  const [network, body] = [await getNetwork(call), await call.readBody()];
+  const network = await getNetwork(call);
+const body = await call.readBody();
   const given = body.text('listen_address') ?? '';
   if (
     isIP(given) === 0 ||
@@ -119,7 +121,8 @@ async function createForward(call: Call): Promise<Reply> {
     admitsNamespace(network, call.namespace) &&
     !isGranted(draft, network);
   const forward = await call.clusterApi.create(networkForwards, draft, call.signal);
-  const [key, subnet] = [keyOf(forward), `${spec.listenAddress}/${isIP(given) === 4 ? 32 : 128}`];
+  const key = keyOf(forward);
+const subnet = `${spec.listenAddress}/${isIP(given) === 4 ? 32 : 128}`;
   try {
     if (needsGrant)
       await grantOnNetwork(call, { key, field: 'listenAddresses', network: spec.network, subnet });

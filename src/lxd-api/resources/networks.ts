@@ -161,7 +161,8 @@ async function listNetworks(call: Call): Promise<Reply> {
 async function createNetwork(call: Call): Promise<Reply> {
   const body = await call.readBody();
   const name = checkName('network', body.text('name'));
-  const [given, description] = [body.text('type'), body.text('description')];
+  const given = body.text('type');
+const description = body.text('description');
   const config = body.values('config') ?? {};
   body.finish();
   await requireFreeName(call, networks, name, 'The network already exists');
@@ -198,7 +199,8 @@ async function requireUnused(call: Call, network: Network): Promise<void> {
 async function renameNetwork(given: Call): Promise<Reply> {
   const call = { ...given, signal: given.lasting };
   const [network, body] = await Promise.all([getNetwork(call), call.readBody()]);
-  const [before, name] = [network.metadata.name, checkName('network', body.text('name'))];
+  const before = network.metadata.name;
+const name = checkName('network', body.text('name'));
   body.finish();
   await requireFreeName(call, networks, name, `Network "${name}" already exists`);
   if ((await listObjects(call, members)).length > 1)

@@ -137,7 +137,8 @@ export async function completePending<T extends KubernetesObject>(
   { name, type, config }: Definition,
   create: (shared: Values, configs: Pending['configs']) => Promise<void>,
 ): Promise<void> {
-  const [pending, all] = [await findPending(call, kind, name), (await listIfAllowed(call, members)) ?? []];
+  const pending = await findPending(call, kind, name);
+const all = (await listIfAllowed(call, members)) ?? [];
   const names = all.map(({ metadata }) => metadata.name);
   const { own, shared } = splitConfig(config, ownKeys);
   const [ownKey] = Object.keys(own);

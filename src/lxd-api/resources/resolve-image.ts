@@ -57,7 +57,8 @@ export async function resolveImage(
 }
 
 async function findLocal(call: Call, source: Body): Promise<Image> {
-  const [alias, fingerprint] = [source.text('alias') ?? '', source.text('fingerprint') ?? ''];
+  const alias = source.text('alias') ?? '';
+const fingerprint = source.text('fingerprint') ?? '';
   const project = toObjectName(source.text('project') ?? call.namespace, 'project');
   const catalog = await readCatalog(call);
   const hasCopies = catalog.some(({ images: all }) => all.some(originalOf));
@@ -73,7 +74,8 @@ export function findRemoteSource(
   call: Call,
   source: Body,
 ): { readonly remote: string; readonly alias: string } {
-  const [server, protocol] = [source.text('server') ?? '', source.text('protocol') ?? 'lxd'];
+  const server = source.text('server') ?? '';
+const protocol = source.text('protocol') ?? 'lxd';
   const alias = source.text('alias') ?? source.text('fingerprint') ?? '';
   if (
     !['', 'pull'].includes(source.text('mode') ?? '') ||

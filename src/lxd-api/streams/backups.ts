@@ -43,7 +43,8 @@ export function backupRoutes<T extends KubernetesObject>(
   base: string,
   subjects: Subjects<T>,
 ): readonly Route[] {
-  const [all, one] = [`${base}/backups`, `${base}/backups/:backup`];
+  const all = `${base}/backups`;
+const one = `${base}/backups/:backup`;
   return [
     { method: 'GET', path: all, handle: (call) => listBackups(call, subjects) },
     { method: 'POST', path: all, handle: (call) => createBackup(call, subjects) },

@@ -67,7 +67,8 @@ export const streamRoutes: RouteGroup = {
 async function attachConsole(call: Call): Promise<Reply> {
   const body = await call.readBody();
   const type = body.text('type') ?? 'console';
-  const [columns = 0, rows = 0] = [body.integer('width'), body.integer('height')];
+  const columns = (body.integer('width')) ?? 0;
+const rows = (body.integer('height')) ?? 0;
   body.finish();
   if (type !== 'console') throw notSupported(`The console type "${type.slice(0, 40)}"`);
   const { metadata } = await getRunningInstance(call);
@@ -89,7 +90,8 @@ async function serveSftp(call: Call): Promise<undefined> {
   if (call.request.headers.upgrade?.toLowerCase() !== 'sftp')
     throw new LxdError(400, 'Missing or invalid upgrade header');
   const { metadata } = await getInstance(call);
-  const [stdin, stdout] = [new PassThrough(), new PassThrough()];
+  const stdin = new PassThrough();
+const stdout = new PassThrough();
   const stderr = new Writable({ write: (_chunk, _encoding, done) => done() });
   const open = (sftp: 'read' | 'write'): Promise<RemoteProgram> =>
     openSession(call, subresourcePath(metadata, 'files', { sftp, stdin: 'true' }), { stdin, stdout, stderr });

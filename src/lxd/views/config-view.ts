@@ -60,7 +60,8 @@ export function rememberConfig<T extends Specified>(rules: ConfigRules, object: 
     (key) => plain.get(key) !== wanted.get(key),
   );
   const spellings = differing.map((key) => {
-    const [fields, text] = [readFields(rules, object.spec, key), wanted.get(key) ?? null];
+    const fields = readFields(rules, object.spec, key);
+const text = wanted.get(key) ?? null;
     // Store `true` instead of a text that equals the field's value, which may be long.
     return [key, [guardOf(fields), text === fields[0] ? true : text]] as const;
   });

@@ -32,7 +32,8 @@ export function writeDevices<T extends Layer>(
   site: Site,
   resolve: (values: Values) => Values = (values) => values,
 ): T {
-  const [shown, stored] = [showDevices(object, findPool), new Map(Object.entries(object.spec.devices ?? {}))];
+  const shown = showDevices(object, findPool);
+const stored = new Map(Object.entries(object.spec.devices ?? {}));
   if (isDeepStrictEqual(shown, given)) return object;
   const devices = new Map<string, InstanceDevice>();
   const spellings = new Map<string, readonly [string, Values]>();

@@ -126,7 +126,8 @@ async function prune(
   { plan, kinds }: Kept,
   signal: AbortSignal,
 ): Promise<Pruning> {
-  const [id, source] = [inventoryIdOf(repository), nameSource(repository)];
+  const id = inventoryIdOf(repository);
+const source = nameSource(repository);
   const stored = await clusterApi.get(configMaps, inventoryName(id), signal);
   const pruning = await pruneRepository(
     accountApi,

@@ -39,7 +39,8 @@ export function describeDrift({ fields, managers }: Drift): string {
 
 function* listDifferences(left: unknown, right: unknown, path: string): Generator<string> {
   if (isDeepStrictEqual(left, right)) return;
-  const [one, other] = [left ?? {}, right ?? {}];
+  const one = left ?? {};
+const other = right ?? {};
   if (!isJsonObject(one) || !isJsonObject(other) || isDeepStrictEqual(one, other)) {
     yield path;
     return;

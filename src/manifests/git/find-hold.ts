@@ -34,7 +34,8 @@ export async function findHold(
   signal: AbortSignal,
 ): Promise<Hold | undefined> {
   const { hold = '', approvedCommit } = repository.spec;
-  const [allowed, commit] = [allowedLevels[hold], next.stored.content.commit.id];
+  const allowed = allowedLevels[hold];
+const commit = next.stored.content.commit.id;
   if (allowed === undefined || commit === approvedCommit) return undefined;
   try {
     const plan = await requestPlan(deps, repository, next, signal);

@@ -24,7 +24,8 @@ type Run = (
 ) => Promise<{ readonly exitCode: number; readonly stderr: string }>;
 
 const saidChars = 300;
-const [othersWrite, sticky] = [0o022, 0o1000];
+const othersWrite = 0o022;
+const sticky = 0o1000;
 
 /** The API can only select a hook by name, from a directory that is controlled by root on this host. */
 export function openDnsHook(dataRoot: string, run: Run): DnsHook {

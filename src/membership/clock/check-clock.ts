@@ -53,7 +53,8 @@ export async function watchClock(deps: ReportDeps, signal: AbortSignal): Promise
 /** Decides which time the member uses, and returns its condition. */
 export async function checkClock(deps: CheckClockDeps, signal: AbortSignal): Promise<ConditionText> {
   const { clock, config, dataDir, identity, random, witnesses } = deps;
-  const [hostMs, startMs] = [clock.host.now(), clock.monotonicMs()];
+  const hostMs = clock.host.now();
+const startMs = clock.monotonicMs();
   const others = deps
     .listPeers()
     .filter(({ id, publicKeySha256 }) => id !== config.id && publicKeySha256 !== identity.publicKeySha256);

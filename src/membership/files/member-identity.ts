@@ -37,7 +37,8 @@ export async function readIdentity(dataDir: DataDir): Promise<MemberIdentity> {
   try {
     const read = (file: string): Promise<string> => readFile(file, 'utf8');
     const own = { certPem: await read(clusterCert), keyPem: await read(clusterKey) };
-    const [certPem, keyPem] = [await read(memberCert), await read(memberKey)];
+    const certPem = await read(memberCert);
+const keyPem = await read(memberKey);
     const exchange = await readRotationFile(dataDir);
     const authority = new X509Certificate(own.certPem);
     const certificate = new X509Certificate(certPem);

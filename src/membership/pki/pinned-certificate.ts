@@ -38,7 +38,8 @@ export function signAnchor(
 /** Whether this CA signed the anchor, and the anchor has the same hosts as the member's certificate and expires no earlier. */
 export function isAnchorCurrent(anchorPem: string, authority: KeyedCertificate, memberPem: string): boolean {
   try {
-    const [anchor, member] = [new X509Certificate(anchorPem), new X509Certificate(memberPem)];
+    const anchor = new X509Certificate(anchorPem);
+const member = new X509Certificate(memberPem);
     return (
       anchor.verify(new X509Certificate(authority.certPem).publicKey) &&
       anchor.subjectAltName === `DNS:${lxdServerName}, ${member.subjectAltName ?? ''}` &&

@@ -21,7 +21,8 @@ export function followEncryption(scenario: Scenario, after: Cluster, before: Clu
 function describeChange(network: Network, wireGuardPort: number | undefined): string {
   const { metadata, spec, status } = network;
   const mtuOf = (one: Network): number => networkSettings(one).bridge.mtu;
-  const [from, to] = [mtuOf(network), mtuOf({ ...network, status: { ...status, wireGuardPort } })];
+  const from = mtuOf(network);
+const to = mtuOf({ ...network, status: { ...status, wireGuardPort } });
   const gap = `network ${metadata.name} is interrupted between members for a few seconds`;
   if (wireGuardPort === undefined) return `${gap}, and then carries clear text`;
   if (from !== to)

@@ -46,7 +46,8 @@ function followHost(
 ): readonly NicOutage[] {
   const earlier = scenario.before.get(kinds.instances, instance.metadata);
   if (earlier?.status?.member === undefined || earlier.metadata.uid !== instance.metadata.uid) return [];
-  const [settings, sources] = [new Array<KubernetesObject>(), new Array<KubernetesObject>()];
+  const settings = new Array<KubernetesObject>();
+const sources = new Array<KubernetesObject>();
   const after = readOnHost(instance, trackWritten(scenario, view, settings));
   const inputs = readInputs(after, trackWritten(scenario, view, sources));
   const isWritten = scenario.isWritten(kinds.instances, instance.metadata);

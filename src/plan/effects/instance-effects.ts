@@ -27,7 +27,8 @@ export function restartFor(reason: string): Effect {
 /** Returns what the host agent would do when its view changes from `before` to `after`. */
 export function compareOnHost(before: HostView, after: HostView): readonly Effect[] {
   const staysUp = before.isWantedUp && after.isWantedUp;
-  const [erasure, poolMove] = [compareDiskRequests(before, after), findPoolMove(before, after)];
+  const erasure = compareDiskRequests(before, after);
+const poolMove = findPoolMove(before, after);
   const reason = erasure?.type === 'Erase' ? 'the new root disk' : poolMove && 'the move';
   return [
     findSettingChange(before, after),
@@ -89,7 +90,8 @@ function listRunChanges(before: HostView, after: HostView): readonly Effect[] {
     return endsAtStop(after) ? [stop, { type: 'Erase', message }] : [stop];
   }
   if (!before.isWantedUp) return [{ type: 'Start', message: 'started' }];
-  const [wasFrozen, isFrozen] = [wantsFrozen(before.instance.spec), wantsFrozen(after.instance.spec)];
+  const wasFrozen = wantsFrozen(before.instance.spec);
+const isFrozen = wantsFrozen(after.instance.spec);
   if (wasFrozen === isFrozen) return [];
   return [isFrozen ? { type: 'Stop', message: 'frozen' } : { type: 'Start', message: 'resumed' }];
 }
@@ -108,7 +110,8 @@ function endsAtStop({ instance, expanded: settings }: HostView): boolean {
 
 function findPoolMove(before: HostView, after: HostView): Effect | undefined {
   const { spec, status } = after.instance;
-  const [named, pool] = [before.parts?.pool.metadata.name, after.parts?.pool];
+  const named = before.parts?.pool.metadata.name;
+const pool = after.parts?.pool;
   if (pool === undefined || spec.moveToPool !== pool.metadata.name) return undefined;
   if (status?.sharedPool !== undefined || isSharedDriver(pool.spec.driver)) return undefined;
   const to = spec.moveToPool;
@@ -129,6 +132,7 @@ function findPendingRestart(before: HostView, after: HostView): Effect | undefin
 function compareSpecs(before: HostView, after: HostView): ReturnType<typeof findChanges> | undefined {
   const build = ({ instance, parts }: HostView): RuntimeSpec | undefined =>
     parts && buildSpec({ stored: instance, hostName: '', rootfs: '', parts });
-  const [runsWith, wanted] = [build(before), build(after)];
+  const runsWith = build(before);
+const wanted = build(after);
   return runsWith && wanted && findChanges(runsWith, wanted);
 }

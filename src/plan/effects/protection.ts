@@ -145,7 +145,8 @@ function followBackups(scenario: Scenario): void {
         .filter(({ spec }) => spec.schedule !== undefined && spec.suspend !== true)
         .flatMap(({ spec }) => listWanted(objects, spec).map(({ uid }) => uid)),
     );
-  const [before, after] = [listCovered(scenario.before), listCovered(view)];
+  const before = listCovered(scenario.before);
+const after = listCovered(view);
   for (const one of [...objects.instances, ...objects.volumes])
     if (before.has(uidOf(one)) && !after.has(uidOf(one)))
       noteRisk(scenario, one, 'no schedule backs it up any more');

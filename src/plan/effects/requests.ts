@@ -58,7 +58,8 @@ function followUpgrade(scenario: Scenario, after: Cluster, before: Cluster | und
 }
 
 function followUpgradeHold(scenario: Scenario, after: Cluster, before: Cluster | undefined): void {
-  const [held, wanted] = [before?.status?.upgradeHold, after.spec?.upgradeHold];
+  const held = before?.status?.upgradeHold;
+const wanted = after.spec?.upgradeHold;
   if (held === undefined || isDeepStrictEqual(before?.spec?.upgradeHold, wanted)) return;
   const { message: end } = assessHold(after, scenario.viewAfter().list(members), held.level);
   const isEnding = wanted?.hours === 0 || wanted?.finish?.level === held.level;
@@ -124,7 +125,8 @@ function followVolume(scenario: Scenario, after: StorageVolume, before: StorageV
   const { restore } = findDueRequests({ spec: after.spec, status: after.status });
   if (restore !== undefined && !isDeepStrictEqual(restore, before.spec.restore))
     scenario.noteErasure(after, describeRestore(restore.snapshot).message);
-  const [from, to] = [after.status?.member, after.spec.member];
+  const from = after.status?.member;
+const to = after.spec.member;
   if (from === undefined || to === undefined || to === from || to === before.spec.member) return;
   const message = `it moves from ${from} to ${to} once no instance uses it`;
   scenario.note(after, { type: 'Move', from, to, message });

@@ -34,7 +34,8 @@ export type AcmePlan =
   | (AcmeReport & { readonly kind: 'order' })
   | (AcmeReport & { readonly kind: 'rest'; readonly untilMs: number });
 
-const [minuteMs, hourMs] = [60_000, 3_600_000];
+const minuteMs = 60_000;
+const hourMs = 3_600_000;
 // Attempts after 0, 3, 9, 21 and 45 minutes: Let's Encrypt allows five failed ones an hour.
 const pause = { firstMs: 3 * minuteMs, longestMs: 6 * hourMs };
 // The longest rate limit of Let's Encrypt lasts a week. A longer requested delay is capped to that.

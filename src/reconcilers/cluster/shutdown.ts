@@ -47,7 +47,8 @@ const maxProblems = 100;
 /** Decides the next step of `spec.shutdown`. A new state is stored before it is acted on. */
 export function planShutdown(cluster: Cluster, facts: ShutdownFacts): ShutdownPlan {
   const { request, killAfterSeconds = defaultKillAfterSeconds } = cluster.spec?.shutdown ?? {};
-  const [stored, current] = [cluster.status?.shutdown, findShutdown(cluster)];
+  const stored = cluster.status?.shutdown;
+const current = findShutdown(cluster);
   const since = formatTimestamp(facts.nowMs);
   const only = (status: Shutdown): ShutdownPlan => ({ status, hold: [], release: [] });
   if (request !== undefined && request !== stored?.request) {
@@ -156,7 +157,8 @@ function awaitHosts(current: Shutdown, step: HostStep, isLate: boolean, facts: S
   if (busy !== undefined && !isLate)
     return { ...current, message: `waiting for member ${busy.metadata.name} to ${step.action}` };
   const problems = facts.members.flatMap((member) => {
-    const [{ name }, report] = [member.metadata, reportOf(member)];
+    const { name } = member.metadata;
+const report = reportOf(member);
     if (report?.failed === true) return `member ${name} failed to ${step.action}: see its log`;
     if (report !== undefined || member.status?.id === undefined) return [];
     if (isOnline(member)) return `member ${name} did not ${step.action} in time`;

@@ -33,7 +33,9 @@ export interface LinkReport {
   readonly recheckMs: number;
 }
 
-const [soonMs, usualMs, seldomMs] = [3_000, 10_000, 300_000];
+const soonMs = 3_000;
+const usualMs = 10_000;
+const seldomMs = 300_000;
 // These intervals can be long, because a change to the link or its Secrets triggers a reconcile anyway.
 const pendingRecheckMs = {
   Waiting: soonMs,

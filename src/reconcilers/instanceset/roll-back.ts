@@ -150,10 +150,8 @@ function followRevert(situation: Situation, rollout: Rollout, { replica, record 
     record: trackDeadline(situation, record, isTimed && !isInterrupted(replica)),
   });
   if (isChangedBy(markRestoring(rollout), replica)) {
-    const [activity, object] = [
-      `restoring the disks of ${record.name}`,
-      buildRestore(situation, rollout, record),
-    ];
+    const activity = `restoring the disks of ${record.name}`;
+const object = buildRestore(situation, rollout, record);
     const found = situation.getOperation(object.metadata.name);
     if (found === undefined) return wait(activity, true, { verb: 'create', object });
     const { outcome } = found.status ?? {};

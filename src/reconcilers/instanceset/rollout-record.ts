@@ -45,7 +45,8 @@ export function markChanged(replica: Instance, rollout: Rollout | undefined): In
 export function recordReplica(set: InstanceSet, replica: Instance): ReplicaRecord {
   const { name, uid = '' } = replica.metadata;
   const hash = readTemplateHash(replica) ?? '';
-  const [base, own] = [readTemplateSpec(set, hash, name), withoutHistory(replica.spec)];
+  const base = readTemplateSpec(set, hash, name);
+const own = withoutHistory(replica.spec);
   const fields = Object.keys({ ...base, ...own }) as (keyof InstanceSpec)[]; // the keys of two specs
   const overrides = fields
     .filter((key) => !isDeepStrictEqual(base[key], own[key]))

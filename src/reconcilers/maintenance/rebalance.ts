@@ -160,7 +160,8 @@ function canMove(
   instance: Instance,
   { devicesOf, listShared, modeOf, movesLive, startBlockerOf }: RebalanceDeps,
 ): boolean {
-  const [mode, devices] = [modeOf(instance), devicesOf(instance)];
+  const mode = modeOf(instance);
+const devices = devicesOf(instance);
   if ((findTie(instance, mode, devices) ?? startBlockerOf(instance)) !== undefined) return false;
   if (mode === 'migrate' || !movesLive(instance)) return true;
   const shared = listShared(instance);

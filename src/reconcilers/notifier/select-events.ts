@@ -55,7 +55,8 @@ export function selectEvents(
  * whose status comes from another history of the store, as after a restore.
  */
 export function findSentVersion(notifier: Notifier): number {
-  const [own, sent] = [versionOf(notifier), Number(notifier.status?.sentVersion)];
+  const own = versionOf(notifier);
+const sent = Number(notifier.status?.sentVersion);
   return sent <= own ? sent : own;
 }
 

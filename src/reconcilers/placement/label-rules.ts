@@ -136,10 +136,8 @@ function spread(
   }
   const fewest = eligible.reduce((min, host) => Math.min(min, cost(host)), Infinity);
   const max = fewest + maxSkew - Number(selects(labelSelector, own.labels));
-  const [unlabelled, skewed] = [
-    `has no label ${topologyKey}`,
-    `would raise the skew over ${topologyKey} above ${maxSkew}`,
-  ];
+  const unlabelled = `has no label ${topologyKey}`;
+const skewed = `would raise the skew over ${topologyKey} above ${maxSkew}`;
   const filter: Filter = (host) => {
     const count = cost(host);
     if (count === Infinity) return unlabelled;

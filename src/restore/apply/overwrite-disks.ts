@@ -40,7 +40,8 @@ export async function overwriteDisks(job: Job, source: Source, plan: RestorePlan
       });
   if (staged.length === 0) return;
   const entries = disks.map((disk): Entry => {
-    const [of, { existing }] = [referToTarget(disk.object), disk];
+    const of = referToTarget(disk.object);
+const { existing } = disk;
     if (existing === undefined) return of;
     const running = isInstance(existing) ? wantsRunning(existing.spec) : undefined;
     return {

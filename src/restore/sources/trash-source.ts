@@ -100,7 +100,8 @@ async function measure(
   response: IncomingMessage,
 ): Promise<Pick<Item, 'digest' | 'metadataBytes' | 'sizeBytes'>> {
   const hash = createHash('sha256');
-  let [sizeBytes, reportAtBytes] = [0, 0];
+  let sizeBytes = 0;
+let reportAtBytes = 0;
   for await (const chunk of response as AsyncIterable<Buffer>) {
     if (sizeBytes >= reportAtBytes) {
       await job.report(`reading its disk: ${humanizeBytes(sizeBytes)} so far`);

@@ -5,7 +5,8 @@ import { pickAny } from '../history/model.ts';
 export const attach = defineAction({
   weight: 2,
   choose(random, model) {
-    const [volume, instance] = [pickAny(random, model.volumes.keys()), pickAny(random, model.instances)];
+    const volume = pickAny(random, model.volumes.keys());
+const instance = pickAny(random, model.instances);
     if (volume === undefined || instance === undefined) return undefined;
     const user = model.volumes.get(volume);
     // Now and then, a volume gets a second user.

@@ -15,7 +15,8 @@ export const connect = defineAction({
       isReached: await world.askForward(member),
     });
     for (const instance of observer.list(instances)) {
-      const [atMs, isReached] = [performance.now(), await world.isExposed(instance)];
+      const atMs = performance.now();
+const isReached = await world.isExposed(instance);
       if (isReached !== undefined)
         probes.push({ atMs, kind: 'guarded port', name: instance.metadata.name, isReached });
     }

@@ -20,7 +20,8 @@ export const deleteNamespace = defineAction({
   }),
   async perform({ name, isShared, hasVolume, isDeletedFirst, afterMs }, run) {
     const { observer, recording, world } = run;
-    const [image, imports] = [observer.get(images, 'busybox'), path.join(world.directory, 'n1', 'import')];
+    const image = observer.get(images, 'busybox');
+const imports = path.join(world.directory, 'n1', 'import');
     if (image === undefined || !existsSync(imports)) return;
     cpSync(path.join(imports, 'default'), path.join(imports, name), { recursive: true });
     const pool = isShared ? world.sharedPool : 'local';

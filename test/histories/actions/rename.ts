@@ -5,10 +5,8 @@ import { defineAction } from '../history/action.ts';
 export const rename = defineAction({
   weight: 3,
   choose(random, model) {
-    const [instance, to] = [
-      model.pickInstance(random, [...model.instances])?.instance,
-      model.pickFreeName(random),
-    ];
+    const instance = model.pickInstance(random, [...model.instances])?.instance;
+const to = model.pickFreeName(random);
     if (instance === undefined || to === undefined) return undefined;
     model.instances.delete(instance);
     model.instances.add((model.focus = to));

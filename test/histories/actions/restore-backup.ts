@@ -53,14 +53,12 @@ export const restoreBackup = defineAction({
     if (!isOverwriting) {
       const [uid] = created;
       // disruptions.md, round trips: it keeps its labels, and inherits from its profiles what it did before.
-      const [restored, describe] = [
-        later.find((one) => one !== undefined),
-        (one: Instance | undefined): string =>
+      const restored = later.find((one) => one !== undefined);
+const describe = (one: Instance | undefined): string =>
           `${one?.metadata.labels?.['app']} ${Object.keys(one?.spec.devices ?? {})
             .filter((name) => name !== 'granted')
             .toSorted()
-            .join()}`,
-      ];
+            .join()}`;
       if (
         command.outcome === 'succeeded' &&
         later[0] === undefined &&

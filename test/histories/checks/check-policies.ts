@@ -6,7 +6,8 @@ import type { Probe, Recording, Violation } from '../record/recording.ts';
 import { maxInstances, served } from '../scene.ts';
 
 /** How long a change may take to be in force on every member, and a member to catch up after its fault. */
-const [spreadMs, recoveryMs] = [5_000, 45_000];
+const spreadMs = 5_000;
+const recoveryMs = 45_000;
 
 /** Guarantee 6: a forward with a healthy target answers, and budgets, quotas, grants and ACLs hold. */
 export function checkPolicies(recording: Recording): readonly Violation[] {

@@ -98,7 +98,8 @@ function checkTrash(recording: Recording): readonly Violation[] {
   const { accesses, disasters, purges, remaining, observer } = recording;
   if (remaining === undefined) return [];
   const sinceMs = Math.max(0, ...[...disasters, ...purges].map(({ endMs }) => endMs));
-  const [diskOf, healings] = [identifyDisks(observer), excuseHealings(recording)];
+  const diskOf = identifyDisks(observer);
+const healings = excuseHealings(recording);
   const missing = accesses.flatMap(({ uid, written: id, startMs, endMs }) => {
     const own = healings.filter((one) => diskOf(one.uid) === diskOf(uid));
     const isLost =

@@ -45,7 +45,8 @@ export class Model {
   }
 
   pickOutage(random: Random): { readonly member: string; readonly seconds: number } | undefined {
-    const [member, seconds] = [random.pick(members), pickSeconds(random)];
+    const member = random.pick(members);
+const seconds = pickSeconds(random);
     return this.mayBeDown(random, seconds, member) ? { member, seconds } : undefined;
   }
 

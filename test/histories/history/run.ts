@@ -153,7 +153,8 @@ export class Run {
 
   async #access(mount: Mount, record: string | undefined): Promise<void> {
     const { kind, metadata } = mount.volume ?? mount.instance;
-    const [startMs, uid] = [performance.now(), metadata.uid ?? ''];
+    const startMs = performance.now();
+const uid = metadata.uid ?? '';
     const written = record && `${record}-${uid.slice(0, 4)}`;
     const text = await this.world.append(mount, written === undefined ? '' : `${written}\n`);
     if (text === undefined) return;

@@ -10,7 +10,8 @@ import { build, ports } from '../scene.ts';
 /** Gives the member a BusyBox image that serves HTTP on both ports from its boot on, and returns the Image. */
 export async function provideListeningImage({ dataDirectory, name }: LabMember): Promise<object> {
   await using work = await mkdtempDisposable(path.join(tmpdir(), 'muster-image-'));
-  const [rootfs, file] = [path.join(work.path, 'rootfs'), 'listening.tar'];
+  const rootfs = path.join(work.path, 'rootfs');
+const file = 'listening.tar';
   await fillRootfs(rootfs);
   for (const port of Object.values(ports))
     await appendFile(path.join(rootfs, 'etc', 'inittab'), `::respawn:/bin/httpd -f -p ${port} -h /mnt\n`);

@@ -181,7 +181,8 @@ export class RealWorld implements World, AsyncDisposable {
   }
 
   async replaceCluster(id: string): Promise<void> {
-    const [inLab, aside] = [this.directory, this.#cluster.directory];
+    const inLab = this.directory;
+const aside = this.#cluster.directory;
     const move = async (from: string, to: string): Promise<void> => {
       for (const name of outside) await rename(path.join(from, name), path.join(to, name));
     };

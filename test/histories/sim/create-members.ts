@@ -32,11 +32,9 @@ export async function createMembers(
 ): Promise<readonly Peer[]> {
   const peers: Peer[] = [];
   for (const name of members) {
-    const [dataDir, address, keyPem] = [
-      describeDataDir(path.join(directory, name)),
-      addressOf(name),
-      createPrivateKeyPem(),
-    ];
+    const dataDir = describeDataDir(path.join(directory, name));
+const address = addressOf(name);
+const keyPem = createPrivateKeyPem();
     const request = { name, hosts: [address.replace(/:.*/, '')], publicKeyPem: publicKeyPemOf(keyPem) };
     const member = { keyPem, certPem: await signMemberCertificate(authority, request, Date.now()) };
     const id = `${firstId + peers.length}`;

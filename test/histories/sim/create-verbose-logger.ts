@@ -17,7 +17,8 @@ export function createVerboseLogger(
   return {
     debug({ key, object }: { readonly key?: string; readonly object?: object }, message) {
       if (message !== 'commit' || key === undefined || key.includes('/events/')) return;
-      const [before, after] = [known.get(key) ?? new Map<string, string>(), new Map(flatten(object, ''))];
+      const before = known.get(key) ?? new Map<string, string>();
+const after = new Map(flatten(object, ''));
       known.set(key, after);
       const changed = [...new Set([...after.keys(), ...before.keys()])].filter(
         (field) => before.get(field) !== after.get(field),

@@ -170,7 +170,8 @@ export class Raft {
 }
 
 function loadState(entries: readonly StoredEntry[], revision: number): StoreState {
-  const [state, keys] = [new StoreState(() => performance.now()), new KeySpace()];
+  const state = new StoreState(() => performance.now());
+const keys = new KeySpace();
   for (const entry of entries) keys.set(entry);
   state.install({ revision, keys, history: new History(revision) });
   return state;

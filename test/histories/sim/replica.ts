@@ -93,7 +93,9 @@ export class Replica {
   #takeReport: TakeReport | undefined;
 
   open(): Consensus {
-    const [state, counters, limits] = [this.state, new StoreCounters(), { ageMs: Infinity, minRevisions: 0 }];
+    const state = this.state;
+const counters = new StoreCounters();
+const limits = { ageMs: Infinity, minRevisions: 0 };
     const store = new ReplicatedStore({
       clock: systemClock,
       state,

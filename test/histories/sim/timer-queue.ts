@@ -24,7 +24,8 @@ export class TimerQueue<T> {
   }
 
   #shift(): Entry<T> | undefined {
-    const [first, last] = [this.#heap[0], this.#heap.pop()];
+    const first = this.#heap[0];
+const last = this.#heap.pop();
     if (last === undefined || last === first) return first;
     this.#heap[0] = last;
     for (let at = 0; ;) {
@@ -36,7 +37,8 @@ export class TimerQueue<T> {
   }
 
   #isEarlier(one: number, other: number): boolean {
-    const [a, b] = [this.#heap[one], this.#heap[other]];
+    const a = this.#heap[one];
+const b = this.#heap[other];
     return a !== undefined && b !== undefined && (a.atMs - b.atMs || a.serial - b.serial) < 0;
   }
 

@@ -13,7 +13,8 @@ const onlyWeb = {
     buildAcl('shop/db', { ...app('db'), ingress: { rules: [{ action: 'Allow', from: [app('web')] }] } }),
   ],
 };
-const [listen4, listen6] = ['203.0.113.10', '2001:db8:113::10'];
+const listen4 = '203.0.113.10';
+const listen6 = '2001:db8:113::10';
 
 for (const [title, memberCount] of [
   ['a standard bridge', 1],

@@ -210,7 +210,8 @@ describe('host: devices', function () {
       await untilExists(path, true);
       return server;
     };
-    const [socket, foreign] = [join(share, 'sockets/in.sock'), at('outside/in.sock')];
+    const socket = join(share, 'sockets/in.sock');
+const foreign = at('outside/in.sock');
     const servers = [await serve(socket, 'granted'), await serve(foreign, 'foreign')];
     const ask = ['sh', '-c', '/bin/busybox nc 127.0.0.1 7101 </dev/null || true'];
     try {

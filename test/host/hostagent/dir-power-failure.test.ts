@@ -9,7 +9,8 @@ import type { StorageStep, VolumeOrigin } from '../../../src/hostagent/storage/d
 import { createTestHost } from '../../support/host/test-host.ts';
 
 const { signal } = new AbortController();
-const [web, twin] = ['default_web_1', 'default_twin_1'];
+const web = 'default_web_1';
+const twin = 'default_twin_1';
 const kept = { volume: web, snapshot: 'kept' };
 
 // Names reach the journal within seconds, and what files hold only later. This reads what the disk has in between.

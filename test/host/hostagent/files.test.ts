@@ -21,7 +21,9 @@ import type { FileWork } from '../../../src/hostagent/instance/driver.ts';
 import { createTestHost, eventually, type TestHost } from '../../support/host/test-host.ts';
 
 const signal = new AbortController().signal;
-const [noSuchFile, notEmpty, badMessage] = [2, 39, 74];
+const noSuchFile = 2;
+const notEmpty = 39;
+const badMessage = 74;
 
 describe('host: files of a container', function () {
   this.timeout(60_000);
@@ -155,7 +157,8 @@ describe('host: files of a container', function () {
       });
 
       it('creates directories and symlinks, appends, and keeps the owner of a file that it updates', async () => {
-        const [path, other] = ['/srv/made/file', { mode: 0o600, user: 0, group: 0 }];
+        const path = '/srv/made/file';
+const other = { mode: 0o600, user: 0, group: 0 };
         await work({
           action: 'mkdir',
           path: '/srv/made',
@@ -189,7 +192,9 @@ describe('host: files of a container', function () {
           stdin.write(Buffer.concat([int(packet.length), packet]));
           return ((await replies.next()).value as Buffer)[4];
         };
-        const [init, open, handle] = [1, 3, 102];
+        const init = 1;
+const open = 3;
+const handle = 102;
         const canRead = async (path: string) =>
           (await ask(open, int(1), int(path.length), Buffer.from(path), int(1), int(0))) === handle;
         await ask(init, int(3));

@@ -165,7 +165,8 @@ describe('hostagent/git', () => {
 
   it('logs in over SSH, to a host whose key it knows', async () => {
     const id = await repository.commit({ 'a.yaml': '1' });
-    const [mine, other] = [await makeSshKey(inRoot('mine')), await makeSshKey(inRoot('other'))];
+    const mine = await makeSshKey(inRoot('mine'));
+const other = await makeSshKey(inRoot('other'));
     await mkdir(inRoot('home/.ssh'), { recursive: true, mode: 0o700 });
     await copyFile(inRoot('mine.pub'), inRoot('home/.ssh/authorized_keys'));
     const made = await runCommand('dropbearkey', ['-t', 'ed25519', '-f', inRoot('host-key')]);
@@ -197,7 +198,8 @@ describe('hostagent/git', () => {
   });
 
   it('accepts only commits signed by a listed SSH or GnuPG key', async () => {
-    const [ann, eve] = [await makeSshKey(inRoot('ann')), await makeSshKey(inRoot('eve'))];
+    const ann = await makeSshKey(inRoot('ann'));
+const eve = await makeSshKey(inRoot('eve'));
     const env = { PATH: process.env['PATH'], HOME: server.root };
     const makePgpKey = async (name: string): Promise<string> => {
       await runCommand('gpg', ['--batch', '--passphrase=', '--quick-generate-key', name, 'ed25519'], { env });

@@ -77,7 +77,8 @@ describe('host: a virtual machine', () => {
 
   it('keeps a VM paused until the last of two copies has ended', async () => {
     await here.desired();
-    const [endFirst, endSecond] = [await beginCopy(), await beginCopy()];
+    const endFirst = await beginCopy();
+const endSecond = await beginCopy();
     assert.deepEqual([await endFirst(), await here.readStatus()], [true, 'paused']);
     assert.equal((await here.observe())?.isFrozen, false);
     assert.deepEqual([await endSecond(), await here.readStatus()], [true, 'running']);

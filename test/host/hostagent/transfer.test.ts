@@ -99,7 +99,8 @@ describe('host: hostagent: transfers', function () {
     );
 
   async function prepare(fromDriver: StorageDriver['name'], toDriver: StorageDriver['name'], script: string) {
-    const [from, to] = [end('from', fromDriver), end('to', toDriver)];
+    const from = end('from', fromDriver);
+const to = end('to', toDriver);
     await from.driver.apply(
       from.pool,
       { action: 'createVolume', volume: { name: sent, from: { kind: 'nothing' }, isShared: true } },
@@ -325,7 +326,8 @@ describe('host: hostagent: transfers', function () {
     await using pair = await prepare('dir', 'dir', 'echo kept >f');
     const { from, to } = pair;
     await apply(to, { action: 'createVolume', volume: { name: received, from: { kind: 'nothing' } } });
-    const [directory, rootfs] = [await findRootfs(from, sent), await findRootfs(to, received)];
+    const directory = await findRootfs(from, sent);
+const rootfs = await findRootfs(to, received);
     const filling = {
       pid: process.pid,
       directory,

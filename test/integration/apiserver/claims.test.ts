@@ -4,7 +4,8 @@ import { createTestClient, type TestClient } from '../../support/apiserver/api-c
 import { startTestApiServer, type TestApiServer } from '../../support/apiserver/api-server.ts';
 
 const apiVersion = 'muster.dev/v1alpha1';
-const [root, merge] = [`/apis/${apiVersion}`, { 'content-type': 'application/merge-patch+json' }];
+const root = `/apis/${apiVersion}`;
+const merge = { 'content-type': 'application/merge-patch+json' };
 const instances = `${root}/namespaces/default/instances`;
 const move = { to: 'b', reason: 'Requested', phase: 'Copying' };
 const overwrite = { action: 'Overwrite', holder: 'BackupRestore r', uid: 'r' };
@@ -100,7 +101,8 @@ describe('apiserver: claims', () => {
     const set = { apiVersion, kind: 'InstanceSet', metadata: { name: 'web' }, spec };
     const { uid } = (await admin.send('POST', `${root}/namespaces/default/instancesets`, set)).body.metadata;
     const ownerReferences = [{ apiVersion, kind: 'InstanceSet', name: 'web', uid, controller: true }];
-    const [replica, claimed] = [await launch({}, { ownerReferences }), await launch({ claim: overwrite })];
+    const replica = await launch({}, { ownerReferences });
+const claimed = await launch({ claim: overwrite });
     assert.match((await create('shop', { renamedFrom: replica })).text, /belongs to InstanceSet web/);
     assert.match((await create('shop', { renamedFrom: claimed })).text, /is claimed by BackupRestore r/);
   });

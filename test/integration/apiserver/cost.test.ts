@@ -140,10 +140,8 @@ describe('apiserver: the cost of what clients send', function () {
     size: 12_800,
     prepare: (size) => {
       const [metadata, before] = build(size);
-      const [object, stored] = [
-        configMapOf(metadata),
-        before === undefined ? undefined : configMapOf(before),
-      ];
+      const object = configMapOf(metadata);
+const stored = before === undefined ? undefined : configMapOf(before);
       return () => configMaps.validate(object, stored);
     },
   });

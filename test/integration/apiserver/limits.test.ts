@@ -257,7 +257,8 @@ describe('apiserver: a tenant at its limits', function () {
       { pools: ['slow'], devices: [] },
     ],
   ];
-  const [targets, inBlue] = [{ targets: true }, { targets: true, clusterGroups: ['blue'] }];
+  const targets = { targets: true };
+const inBlue = { targets: true, clusterGroups: ['blue'] };
   const daily: Case = [
     { snapshots: { schedule: '@daily' } },
     'spec.snapshots.schedule (requires snapshots: true)',
@@ -408,7 +409,8 @@ describe('apiserver: a tenant at its limits', function () {
     it("keeps the snapshots of the cluster's backup from the tenant", async () => {
       const { path, create, patch } = await openNamespace();
       const ofBackup = { labels: { 'muster.dev/backup': 'nightly' } };
-      const [one, why] = [`${path('Snapshot')}/web.one`, 'for the temporary snapshots of cluster backups'];
+      const one = `${path('Snapshot')}/web.one`;
+const why = 'for the temporary snapshots of cluster backups';
       refuse(await create(tenant, 'Snapshot', 'web.one', ofWeb, ofBackup), why);
       succeed(await create(controller, 'Snapshot', 'web.one', ofWeb, ofBackup));
       refuse(await patch(tenant, 'Snapshot', 'web.one', { expiresAt: '2099-01-01T00:00:00Z' }), why);

@@ -227,7 +227,8 @@ describe('apiserver: what controllers act on', () => {
   });
 
   it('logs a dependent of two owners with the deletion of the last one', async () => {
-    const [first, last] = [await create(owner, secrets, 'first'), await create(owner, secrets, 'last')];
+    const first = await create(owner, secrets, 'first');
+const last = await create(owner, secrets, 'last');
     const ownerReferences = [first, last].flatMap((one) => referTo(one).ownerReferences);
     await create(owner, secrets, 'shared', undefined, { ownerReferences });
     await admin.clusterApi.delete(secrets, first.metadata, {}, signal);

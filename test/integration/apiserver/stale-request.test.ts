@@ -4,7 +4,8 @@ import { startTestApiServer, type TestApiServer } from '../../support/apiserver/
 
 const apiVersion = 'muster.dev/v1alpha1';
 const merge = { 'content-type': 'application/merge-patch+json' };
-const [monday, tuesday] = ['2024-01-01T00:00:00.000Z', '2024-01-02T00:00:00.000Z'];
+const monday = '2024-01-01T00:00:00.000Z';
+const tuesday = '2024-01-02T00:00:00.000Z';
 const toRestore = (request: string) => ({ snapshot: 'good', request });
 
 describe('apiserver: a request that erases a disk, from a manifest that was saved earlier', () => {

@@ -102,7 +102,8 @@ describe('apiserver: single sign-on to the web page', function () {
   });
 
   it("refuses a response for another sign-in attempt or another cluster", async () => {
-    const [own, other] = [await begin(), await begin()];
+    const own = await begin();
+const other = await begin();
     const used = await begin();
     await finish(used);
     for (const [back, want] of [

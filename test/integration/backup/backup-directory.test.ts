@@ -15,7 +15,8 @@ const content = randomBytes(200_000);
 
 for (const isEncrypted of [false, true])
   describe(`backup: the files of one${isEncrypted ? ', encrypted' : ''}`, () => {
-    let [directory, file] = ['', ''];
+    let directory = '';
+let file = '';
     let dir: BackupDirectory;
     const open = async () =>
       new BackupDirectory(
@@ -59,7 +60,8 @@ for (const isEncrypted of [false, true])
     });
 
     it('are not written through a link that a user has put there', async () => {
-      const [elsewhere, victim] = [path.join(directory, 'etc'), path.join(directory, 'etc', 'victim')];
+      const elsewhere = path.join(directory, 'etc');
+const victim = path.join(directory, 'etc', 'victim');
       await mkdir(elsewhere);
       await writeFile(victim, 'kept');
       await symlink(elsewhere, path.dirname(file));

@@ -13,7 +13,8 @@ import { describeError } from '../../../src/base/describe-error.ts';
 describe('backup: opening one at a terminal', () => {
   const { signal } = new AbortController();
   const id = 'nightly-20260101-000000-abcdef';
-  let [place, keyText] = ['', ''];
+  let place = '';
+let keyText = '';
   let lines: string[] = [];
 
   async function open(keyFileContent: Buffer | string) {

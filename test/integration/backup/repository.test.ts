@@ -16,7 +16,8 @@ describe('backup: a restic repository', function () {
   this.timeout(120_000);
   const work = { signal: new AbortController().signal };
   const content = randomBytes(3_000_000);
-  let [directory, snapshot] = ['', ''];
+  let directory = '';
+let snapshot = '';
   let store: BackupStore;
   const open = (changes: Partial<BackupStore> = {}) =>
     new Repository({ backupStore: { ...store, ...changes }, key: undefined }, 'one.restic');

@@ -38,7 +38,8 @@ describe('cli: credentials in a kubeconfig', function () {
   const [program, ...first] = musterProgram();
   const { signal } = new AbortController();
   let bench: WebBench;
-  let [base, directory] = ['', ''];
+  let base = '';
+let directory = '';
 
   before(async () => {
     base = mkdtempSync(join(tmpdir(), 'muster-credentials-'));
@@ -72,7 +73,8 @@ describe('cli: credentials in a kubeconfig', function () {
     const extensions = [{ name: 'client.authentication.k8s.io/exec', extension: { audience: 'rome' } }];
     const cluster = { server, 'certificate-authority-data': btoa(bench.server.pki.caPem), extensions };
     const contexts = [{ name: 'x', context: { cluster: 'c', user: 'u' } }];
-    const [clusters, users] = [[{ name: 'c', cluster }], [{ name: 'u', user }]];
+    const clusters = [{ name: 'c', cluster }];
+const users = [{ name: 'u', user }];
     write('config', JSON.stringify({ 'current-context': 'x', contexts, clusters, users }));
     return join(directory, 'config');
   }

@@ -126,10 +126,8 @@ describe('cli and apiserver: objects that others depend on', function () {
           'warning'
         ],
       );
-    const [detached, erased] = [
-      { devices: { v: null } },
-      /StorageVolume doomed was deleted, so its data is erased/,
-    ];
+    const detached = { devices: { v: null } };
+const erased = /StorageVolume doomed was deleted, so its data is erased/;
     assert.doesNotMatch(await warningOf('PATCH', 'instances/own', detached), erased);
     await api.send(
       'PATCH',

@@ -14,7 +14,8 @@ describe('cli: renaming a profile', () => {
     const api = stack.adopt(createClusterApi({ server: server.url, ...server.adminTls }), (one) =>
       one.close(),
     );
-    const [apiVersion, namespace] = [instances.apiVersion, 'blue'];
+    const apiVersion = instances.apiVersion;
+const namespace = 'blue';
     await api.create(
       namespaces,
       { apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace } },

@@ -45,7 +45,8 @@ describe('client: the example controller', function () {
       cwd: directory,
       env: { KUBECONFIG },
     });
-    const [exited, log] = [once(controller, 'exit'), text(controller.stderr)];
+    const exited = once(controller, 'exit');
+const log = text(controller.stderr);
     try {
       await apply('ann', 'small');
       const first = await sim.until(

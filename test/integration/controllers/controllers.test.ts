@@ -138,7 +138,8 @@ describe('controllers', function () {
     await cluster.create(snapshots, build('web.a'));
     await cluster.create(snapshots, build('web.late', new Date(Date.now() + 3_000).toISOString()));
     await waitUntil(async () => {
-      const [web, taken] = [await cluster.get(instances, 'web'), await cluster.get(snapshots, 'web.a')];
+      const web = await cluster.get(instances, 'web');
+const taken = await cluster.get(snapshots, 'web.a');
       assert(web?.status?.member !== undefined);
       assert.equal(taken?.status?.member, web.status.member);
       assert.deepEqual(
@@ -230,7 +231,8 @@ describe('controllers', function () {
       ),
     );
     const both = () => Promise.all(['good', 'twin'].map((name) => cluster.get(networks, name)));
-    let [winner, loser] = ['', ''];
+    let winner = '';
+let loser = '';
     await waitUntil(async () => {
       const [good, twin] = await both();
       const isGood = good?.status?.ipv4Address !== undefined;

@@ -56,7 +56,8 @@ function buildSnapshot(of: Snapshot['spec']['of'], status: Snapshot['status']): 
 
 /** Work that the test lets end. */
 function createHold() {
-  const [begun, ended] = [Promise.withResolvers<undefined>(), Promise.withResolvers<undefined>()];
+  const begun = Promise.withResolvers<undefined>();
+const ended = Promise.withResolvers<undefined>();
   return {
     begun: begun.promise,
     end: () => ended.resolve(undefined),
@@ -76,7 +77,9 @@ describe('hostagent: a start, and work that needs a disk at rest', () => {
 
   /** It has the container `web`, which is stopped and mounts the volume `data`. */
   async function openMember(snapshot: Snapshot) {
-    const [work, starting, clock] = [createHold(), createHold(), new FakeClock(0)];
+    const work = createHold();
+const starting = createHold();
+const clock = new FakeClock(0);
     const told: string[] = [];
     const storage = {
       observe: () => ({ exists: true, volumes: [{ name: volumeIdOf(volume), rootfs: path }], snapshots: [] }),

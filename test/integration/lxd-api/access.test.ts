@@ -45,7 +45,8 @@ const rbacGroup = 'rbac.authorization.k8s.io';
 describe("LXD's API: access", function () {
   this.timeout(120_000);
   let member: LxdMember;
-  let [address, ca] = ['', ''];
+  let address = '';
+let ca = '';
 
   before(async () => {
     member = await startLxdMember();
@@ -226,7 +227,8 @@ describe("LXD's API: access", function () {
   });
 
   it('refuses a revoked and an expired token', async () => {
-    const [revoked, expired] = [await issueToken('revoked'), await issueToken('expired')];
+    const revoked = await issueToken('revoked');
+const expired = await issueToken('expired');
     await succeed('admin', 'config', 'trust', 'revoke-token', 'revoked');
     assert.equal(await member.api.get(identities, { name: 'lxd-revoked' }, signal), undefined);
     const spec = { trustToken: { expiresAt: '2020-01-01T00:00:00Z' } };
@@ -425,7 +427,8 @@ describe("LXD's API: access", function () {
 
   it('gives no more than the caller may grant', async () => {
     const login = await trust('carol', ['web']);
-    const [apiVersion, metadata] = [clusterRoles.apiVersion, { name: 'enroller' }];
+    const apiVersion = clusterRoles.apiVersion;
+const metadata = { name: 'enroller' };
     const rules = [
       { apiGroups: ['muster.dev'], resources: ['identities'], verbs: ['*'] },
       { apiGroups: [rbacGroup], resources: ['rolebindings'], verbs: ['create', 'patch', 'list', 'delete'] },
@@ -485,7 +488,8 @@ describe("LXD's API: access", function () {
   });
 
   it('links an old socket path, unless a server still listens there', async () => {
-    const [old, to] = [path.join(member.cluster.root, 'old'), path.join(member.directory, 'unix.socket')];
+    const old = path.join(member.cluster.root, 'old');
+const to = path.join(member.directory, 'unix.socket');
     await assert.rejects(takeSocket(path.join(member.cluster.dataDir('n2'), 'lxd'), { to }), /is in use/);
     await mkdir(old);
     await takeSocket(old, { to });

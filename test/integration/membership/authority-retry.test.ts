@@ -21,7 +21,8 @@ describe('membership: the renewal of the CA certificate', () => {
   it('is retried within seconds when an election has interrupted it', async () => {
     await using cluster = await DaemonCluster.create();
     assert.equal((await cluster.init('n1')).code, 0);
-    const [dataDir, config] = [describeDataDir(cluster.dataDir('n1')), await cluster.config('n1')];
+    const dataDir = describeDataDir(cluster.dataDir('n1'));
+const config = await cluster.config('n1');
     await completeIdentity(dataDir, 'n1', clock);
     const keyPem = await readFile(dataDir.clusterKey, 'utf8');
     await writeFile(

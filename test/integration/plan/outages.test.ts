@@ -104,7 +104,10 @@ describe('plan: outages and obstacles', function () {
     await members.daemons[Symbol.asyncDispose]();
   });
 
-  const [web, db, solo, www] = ['Instance web', 'Instance db', 'Instance solo', 'NetworkForward www'];
+  const web = 'Instance web';
+const db = 'Instance db';
+const solo = 'Instance solo';
+const www = 'NetworkForward www';
   const outages: readonly (readonly [string, KubernetesObject, readonly string[], RegExp])[] = [
     [
       'a new IPv4 subnet',

@@ -300,7 +300,8 @@ describe('plan: on three members', function () {
         pruneSelector: 'app=shop',
       });
     try {
-      const [existing, missing] = [await ask(buildInstance('web')), await ask(buildInstance('none'))];
+      const existing = await ask(buildInstance('web'));
+const missing = await ask(buildInstance('none'));
       assert.deepEqual(listEffects(existing), ['Instance web: Refused']);
       assert.equal(messagesOf(existing).replace('web', 'none'), messagesOf(missing));
       await succeed(kubectl, ['create', 'role', 'profiles', '--verb=get,patch', '--resource=profiles']);

@@ -82,7 +82,8 @@ describe('long: faults during incremental backups', function () {
       it(`survives ${fault} during ${moment}`, async () => {
         const [newest] = (await list(bucket.place)).filter(({ state }) => state === 'Complete');
         await change();
-        const [awaited, begun] = [[...requests], Promise.withResolvers<undefined>()];
+        const awaited = [...requests];
+const begun = Promise.withResolvers<undefined>();
         bucket.decide = (request) => {
           if (awaited[0]?.test(request) === true) awaited.shift();
           if (awaited.length > 0) return 'pass';

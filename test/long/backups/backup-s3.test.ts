@@ -33,7 +33,8 @@ describe("long: backups in Ceph's gateway for S3, of a shared pool that gets los
   let ceph: TestCeph | undefined;
   let gateway: ChildProcess | undefined;
   let bucket: S3mini;
-  let [place, sums] = ['', ''];
+  let place = '';
+let sums = '';
 
   before(async () => {
     const address = `${describeNetwork(cluster().lab.spec)}.1`;

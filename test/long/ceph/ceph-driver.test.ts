@@ -14,7 +14,8 @@ describe('long: the driver ceph', () => {
   describePowerCuts('ceph', describeCut);
 
   describe('with two pools', () => {
-    const [from, to] = [describePool('from'), describePool('to')];
+    const from = describePool('from');
+const to = describePool('to');
     before(() => Promise.all([from(), to('m2')].map((end) => end.apply({ action: 'createPool' }))));
     after(() => Promise.all([from(), to('m2')].map((end) => end.apply({ action: 'closePool' }))));
     describeBlockDriver('ceph', from);

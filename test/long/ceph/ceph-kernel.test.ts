@@ -16,7 +16,8 @@ describe('long: the kernel as the client of Ceph, on a host that QEMU emulates',
   it('passes every case of test/guest/rbd.ts', async () => {
     await using stack = new AsyncDisposableStack();
     const checkout = claimCheckoutNumber();
-    const [network, tap] = [describeNetwork({ checkout, subnet: 207 }), `ms${checkout}-rbd`];
+    const network = describeNetwork({ checkout, subnet: 207 });
+const tap = `ms${checkout}-rbd`;
     const ip = (line: string) => runCommand('ip', line.split(' '));
     await ip(`tuntap add ${tap} mode tap`);
     stack.defer(async () => {

@@ -18,7 +18,8 @@ describe('long: a virtual machine on Ceph', function () {
     },
   );
   const muster = (line: string) => runMuster(cluster(), line.split(' '));
-  const [vm, box] = [driveMachine(cluster, 'vm'), driveMachine(cluster, 'box')];
+  const vm = driveMachine(cluster, 'vm');
+const box = driveMachine(cluster, 'box');
   const device = (volume: string, more = {}) =>
     ({ type: 'disk', disk: { path: `/${volume}`, volume, ...more } }) as const;
 

@@ -28,7 +28,8 @@ describe('long: a volume on CephFS', () => {
     { name: 'cfs', subnet: 205, members: 2, prepare: applyImage },
   );
   const muster = (line: string) => runMuster(cluster(), line.split(' '), { timeoutMs: 90_000 });
-  const [a, b] = [driveMachine(cluster, 'a'), driveMachine(cluster, 'b')];
+  const a = driveMachine(cluster, 'a');
+const b = driveMachine(cluster, 'b');
   const device = (volume: string, more = {}) =>
     ({ type: 'disk', disk: { path: `/${volume}`, volume, ...more } }) as const;
   const untilVolumeSays = (name: string, text: RegExp) =>

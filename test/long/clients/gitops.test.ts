@@ -204,7 +204,8 @@ describe('long: a Git repository of 200 objects on three members', function () {
   it('keeps correcting drift when the repository and the leader are gone', async () => {
     await server[Symbol.asyncDispose]();
     await assert.rejects(git('sync', 'fleet'), /stays applied/);
-    const [containers, before] = [await readAllContainers(), await readVersions([profiles])];
+    const containers = await readAllContainers();
+const before = await readVersions([profiles]);
     const leader = Number((await cluster().get(clusters, 'cluster')).status?.leader?.slice(1));
     member = (leader % 3) + 1;
     await cluster().kill(cluster().lab.member(leader));

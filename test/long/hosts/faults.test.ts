@@ -92,7 +92,8 @@ describe('long: a fault is told, leaves nothing half-made, and passes with its c
     const there = (...command: readonly string[]) =>
       runCommand('nsenter', ['-t', `${pid}`, '-m', ...command]);
     const tool = (await runCommand('sh', ['-c', 'realpath "$(command -v mkfs.btrfs)"'])).trim();
-    const [directory, cover] = [path.dirname(tool), path.join(open().directory, 'cover')];
+    const directory = path.dirname(tool);
+const cover = path.join(open().directory, 'cover');
     mkdirSync(cover);
     await there('mount', '-t', 'tmpfs', 'tmpfs', cover);
     // Such a node hides the file of its name in the layer below.

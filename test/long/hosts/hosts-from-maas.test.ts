@@ -66,7 +66,8 @@ describe('long: hosts from MAAS', function () {
   before(async () => {
     await hosts.create(0, { packages: ['cloud-init'] });
     started.defer(() => hosts.remove());
-    const [directory, keys] = [path.join(reader, '..', 'served'), path.join(reader, '..', 'keys')];
+    const directory = path.join(reader, '..', 'served');
+const keys = path.join(reader, '..', 'keys');
     for (const made of [reader, keys]) await mkdir(made, { mode: 0o700 });
     const gpgEnv = { ...process.env, GNUPGHOME: keys };
     started.defer(async () => {

@@ -35,7 +35,8 @@ describe('long: install with npm', function () {
   const lab = new BareHosts('npm', 237);
   const host = lab.host(1);
   const work = describeTestDirectory('npm-install');
-  const [upper, shared] = [path.join(work, 'upper'), path.join(work, 'shared')];
+  const upper = path.join(work, 'upper');
+const shared = path.join(work, 'shared');
   let stack: Stack;
 
   const runOnline = (script: string) => runOnStack(stack, `${enterProject}\n${script}`, { upper, shared });

@@ -153,7 +153,8 @@ describe(`long: the package on a stock Debian host (${suite}) in QEMU`, function
   it('compiles one AppArmor profile for all of them, and leaves nothing of a deleted one', async () => {
     const listLoaded = () =>
       host.run('cd /sys/kernel/security/apparmor; sort profiles; ls policy/namespaces');
-    const [compiled, loaded] = [await listCompiled(), await listLoaded()];
+    const compiled = await listCompiled();
+const loaded = await listLoaded();
     assert.equal(compiled.trim().split('\n').length, 1);
     await launch('busybox brief');
     const label = await host.run(`cat /proc/${(await read('brief')).status?.pid ?? 0}/attr/current`);
@@ -221,7 +222,8 @@ describe(`long: the package on a stock Debian host (${suite}) in QEMU`, function
       assert.deepEqual(stale, []);
       const readStop = async (name: string) =>
         (await inside(name, 'cat /root/stopped')).split('\n').map(Number);
-      const [[, webEnd = Infinity], [dbBegin = 0, dbEnd]] = [await readStop('web'), await readStop('db')];
+      const [, webEnd = Infinity] = await readStop('web');
+const [dbBegin = 0, dbEnd] = await readStop('db');
       assert(
         webEnd <= dbBegin && dbEnd !== undefined,
         `web stopped at ${webEnd}, db from ${dbBegin} to ${dbEnd}`,

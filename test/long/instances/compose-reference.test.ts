@@ -41,7 +41,8 @@ function repeat(most: number, write: () => string): string[] {
 
 function writeValue(depth = 0): string {
   return repeat(4, () => {
-    const [kind, name] = [random.between(0, 60), random.pick(names)];
+    const kind = random.between(0, 60);
+const name = random.pick(names);
     if (kind === 0) return random.pick(risky);
     if (kind < 10) return random.pick(escapes);
     if (kind < 20) return random.pick([`$${name}`, `\${${name}}`]);
@@ -53,7 +54,8 @@ function writeValue(depth = 0): string {
 
 function writeEnvFile(): string {
   return repeat(5, () => {
-    const [name, quote] = [random.pick(names), random.pick(['', '', '"', "'"])];
+    const name = random.pick(names);
+const quote = random.pick(['', '', '"', "'"]);
     const start = random.pick(['', '', ' ', 'export ', '# ']) + name;
     const value =
       random.pick(['=', '=', ' = ', ': ']) + quote + writeValue() + quote + random.pick(['', '', ' # c']);
@@ -118,7 +120,8 @@ async function askMuster(
 
 describe(`long: Compose files, compared with docker-compose (MUSTER_COMPOSE_SEED=${seed})`, function () {
   this.timeout(900_000);
-  let [program, directory] = ['', ''];
+  let program = '';
+let directory = '';
   before(async () => {
     [program, directory] = [await provideCompose(), await mkdtemp(join(tmpdir(), 'muster-compose-'))];
   });
@@ -143,7 +146,8 @@ describe(`long: Compose files, compared with docker-compose (MUSTER_COMPOSE_SEED
       const service = { image: 'x', env_file: 'a.env', environment, command: writeCommand() };
       const text = JSON.stringify({ services: { a: service } });
       const files = { 'compose.yaml': text, '.env': writeEnvFile(), 'a.env': writeEnvFile() };
-      const [ours, theirs] = [await askMuster(text, files), await askCompose(files)];
+      const ours = await askMuster(text, files);
+const theirs = await askCompose(files);
       assert.deepEqual(ours, theirs, JSON.stringify({ round, files, ours, theirs }, undefined, 1));
       taken += Number(theirs !== undefined);
     }

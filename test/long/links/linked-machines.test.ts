@@ -18,7 +18,8 @@ describe('long: a virtual machine goes to a linked cluster', function () {
     a: { name: 'xvma', subnet: 100, members: 1, prepare: importMachineImage },
     b: { name: 'xvmb', subnet: 101, members: 1 },
   });
-  const [inA, inB] = [driveMachine(() => open().a, 'vm'), driveMachine(() => open().b, 'vm')];
+  const inA = driveMachine(() => open().a, 'vm');
+const inB = driveMachine(() => open().b, 'vm');
 
   it('moves by a restart', async () => {
     const { a, b } = open();

@@ -22,7 +22,8 @@ describe('long: lxc against LXD and against Muster', function () {
     Promise.all((held.sides ?? []).map((side) => runLine(side, line)));
 
   before(async () => {
-    const [member, { directory }] = [cluster().lab.member(1), cluster()];
+    const member = cluster().lab.member(1);
+const { directory } = cluster();
     const old = (held.old = await startOldDaemon('lxd', member));
     await enableCluster(old);
     await old.client('storage', 'create', 'lxdpool', 'dir');

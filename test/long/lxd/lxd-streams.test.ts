@@ -59,7 +59,8 @@ describe("long: exec, files, backups and the guest socket of LXD's API", functio
   });
 
   it('exports a volume, and imports it with its files', async () => {
-    const [volume, pool] = ['lxc storage volume', await run('lxc profile device get default root pool')];
+    const volume = 'lxc storage volume';
+const pool = await run('lxc profile device get default root pool');
     await run(`${volume} create ${pool} saved; ${volume} attach ${pool} saved near saved /saved`);
     await run(
       `lxc exec near -- sh -c "echo kept >/saved/mark"; ${volume} export -q ${pool} saved saved.tar.gz`,
@@ -160,7 +161,9 @@ describe("long: exec, files, backups and the guest socket of LXD's API", functio
     const endpoint = readKubeconfig(path.join(cluster().directory, 'kubeconfig'));
     /** Returns the status code of an SFTP MKDIR. */
     const mkdirAs = async (user: string, sftp: string, name: string): Promise<number> => {
-      const [stdin, stdout, stderr] = [new PassThrough(), new PassThrough(), new PassThrough().resume()];
+      const stdin = new PassThrough();
+const stdout = new PassThrough();
+const stderr = new PassThrough().resume();
       const program = await runRemote(
         { ...endpoint, extraHeaders: { 'impersonate-user': user } },
         `${musterPath}/namespaces/default/instances/${name}/files?stdin=true&sftp=${sftp}`,

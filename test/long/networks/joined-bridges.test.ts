@@ -9,7 +9,8 @@ import { assertConnectionSurvivesMove } from '../../support/workloads/connection
 import { applyImage, buildList } from '../../support/workloads/instances.ts';
 import { applyNetwork, describeHosts } from '../../support/workloads/networks.ts';
 
-const [rounds, each] = [10, 10];
+const rounds = 10;
+const each = 10;
 
 describe('long: bridges that span the members', function () {
   this.timeout(30 * 60_000);

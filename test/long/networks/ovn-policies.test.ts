@@ -28,7 +28,9 @@ import {
 } from '../../support/policy/cast.ts';
 import { probeBetween, startProber, type Prober } from '../../support/policy/prober.ts';
 
-const [listen4, listen6, inner] = ['198.51.100.80', '2001:db8:100::80', '203.0.113.80'];
+const listen4 = '198.51.100.80';
+const listen6 = '2001:db8:100::80';
+const inner = '203.0.113.80';
 const grants = [{ instances: ['*'], listenAddresses: [`${listen4}/32`, `${listen6}/128`, '203.0.113.0/24'] }];
 
 describe('long: ACLs and forwards on OVN', function () {

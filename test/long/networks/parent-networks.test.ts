@@ -115,7 +115,8 @@ describe('long: networks on the members’ own interfaces', function () {
     await applyNetwork(cluster(), 'near', routed);
     await importMachineImage(cluster());
     const vm = driveMachine(cluster, 'vm');
-    const [beside, behind] = ['fd95::110', addressOn(202)];
+    const beside = 'fd95::110';
+const behind = addressOn(202);
     await cluster().apply(
       buildInstance('vm', {
         type: 'virtual-machine',

@@ -11,7 +11,8 @@ import {
 } from '../../support/host/host-objects.ts';
 import { createTestHost, eventually } from '../../support/host/test-host.ts';
 
-const [rounds, each] = [4, 25];
+const rounds = 4;
+const each = 25;
 const limitMs = 240_000;
 const open = { unfilteredInstances: ['*'] };
 const specs: Readonly<Record<string, Network['spec']>> = {

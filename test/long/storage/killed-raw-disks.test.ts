@@ -14,7 +14,8 @@ import { createLoopDriver } from '../../support/host/loop-driver.ts';
 import { createTestHost, type TestHost } from '../../support/host/test-host.ts';
 
 const signal = new AbortController().signal;
-const [vm, other] = ['default_vm_1', 'default_other_1'];
+const vm = 'default_vm_1';
+const other = 'default_other_1';
 const first = { volume: vm, snapshot: 'first' };
 const restore: StorageStep = { action: 'restoreSnapshot', ...first };
 const changesPool = /truncate --size=\d+ "\$1"|cp --sparse|mv "\$1"|rm "\$1"/;

@@ -103,7 +103,8 @@ describe('long: three members go from the package of the release before to this 
 
   it('stops no instance, loses no write, and fails no request beyond a retry', async () => {
     for (const host of hosts) assert.equal(await readMember(host), `Online ${await readVersionOf(previous)}`);
-    const [containers, level] = [await Promise.all(hosts.map(describeContainers)), await readLevel()];
+    const containers = await Promise.all(hosts.map(describeContainers));
+const level = await readLevel();
     for (const one of containers) assert.match(one, /^\d+ \d+\n$/);
     const end = new AbortController();
     const begin = (request: Load['request']): Promise<LoadReport> =>

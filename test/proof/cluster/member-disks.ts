@@ -109,7 +109,8 @@ async function unmount(directory: string): Promise<void> {
 async function countWrites(directory: string): Promise<number> {
   const device = await runCommand('mountpoint', ['--fs-devno', directory]);
   const fields = (await readFile(`/sys/dev/block/${device.trim()}/stat`, 'utf8')).trim().split(/\s+/);
-  const [writes, inFlight] = [Number(fields[4]), Number(fields[8])];
+  const writes = Number(fields[4]);
+const inFlight = Number(fields[8]);
   assert.equal(inFlight, 0, 'requests in flight');
   return writes;
 }

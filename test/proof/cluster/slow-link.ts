@@ -27,7 +27,8 @@ const limitMs = 20_000;
 export async function delayPackets(spec: LabSpec, delay: Delay): Promise<AsyncDisposable> {
   const { from, to, delayMs, jitterMs } = delay;
   const hub = describeHub(spec);
-  const [near, far] = [`${from.name}-near`, `${from.name}-far`];
+  const near = `${from.name}-near`;
+const far = `${from.name}-far`;
   const sockets = path.join(spec.directory, `${from.name}.vde`);
   await using stack = new AsyncDisposableStack();
   stack.defer(() => rm(sockets, { recursive: true, force: true }));

@@ -25,7 +25,8 @@ export async function readsAcrossLeaderChange(cluster: ConsensusCluster): Promis
   await readWhile(cluster, async () => {
     for (let round = 1; round <= 4; round += 1) {
       await delay(250);
-      const [leader, follower] = [await cluster.leader(), await cluster.follower()];
+      const leader = await cluster.leader();
+const follower = await cluster.follower();
       const signal = AbortSignal.timeout(5_000);
       await leader.consensus.membership.transferLeadership(follower.self.name, signal);
     }

@@ -53,7 +53,8 @@ export function describeJoinedBridge(
       await keepOn(3);
       for (const [index, host] of lab.hosts.entries()) {
         assert.deepEqual(await host.plan(network), []);
-        const [id, ipv4Address] = [`c${index + 1}`, `10.9.0.1${index + 1}`];
+        const id = `c${index + 1}`;
+const ipv4Address = `10.9.0.1${index + 1}`;
         await host.plug(network, {
           id,
           ipv4Address,

@@ -20,7 +20,9 @@ interface Operation {
 
 const signal = new AbortController().signal;
 const digest = `sha256:${'0'.repeat(64)}`;
-const [web, twin, other] = ['default_web_1', 'default_twin_1', 'default_other_1'];
+const web = 'default_web_1';
+const twin = 'default_twin_1';
+const other = 'default_other_1';
 const first = { volume: web, snapshot: 'first' };
 // Tools look first and act last.
 const partOfRun = 0.8;

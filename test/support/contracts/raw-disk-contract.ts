@@ -19,7 +19,8 @@ import { runInVolume, type TransferEnd } from './transfer-contract.ts';
 
 const signal = new AbortController().signal;
 const mib = 1024 ** 2;
-const [name, other] = ['default_raw_1', 'default_other_1'];
+const name = 'default_raw_1';
+const other = 'default_other_1';
 const digest = `sha256:${'3'.repeat(64)}`;
 const first = { volume: name, snapshot: 'first' };
 const disk = { diskBytes: 8 * mib };

@@ -138,7 +138,8 @@ async function runPair(
   whenAllWatch: () => Promise<void>,
   restoreMember: () => Promise<unknown>,
 ): Promise<void> {
-  const [first, second] = [get(firstName), get(secondName)];
+  const first = get(firstName);
+const second = get(secondName);
   const ended = new AbortController();
   let later: Promise<string | undefined> | undefined;
   const start = (): void => void (later = findRefusal(second, subject));

@@ -36,7 +36,8 @@ export function checkGrammar(text: string): readonly string[] {
 
 function descend(program: Command, words: readonly string[]) {
   let command = program;
-  const [operands, unknownFlags]: [string[], string[]] = [[], []];
+  const operands: string[] = [];
+const unknownFlags: string[] = [];
   const rest = words.values();
   for (const word of rest) {
     if (word === '--') break;

@@ -24,7 +24,8 @@ export async function runSection(
   const page = parsePage(file, text);
   const steps = page.steps.filter(({ line }) => line > first && (next < 0 || line <= next));
   assert(first > 0 && steps.length > 0, `${file} has no commands below "${heading}"`);
-  const [bin, log] = [path.join(terminal.directory, 'bin'), path.join(terminal.directory, 'muster.log')];
+  const bin = path.join(terminal.directory, 'bin');
+const log = path.join(terminal.directory, 'muster.log');
   await mkdir(bin, { recursive: true });
   const script = `#!/bin/bash\nexec ${muster.map((word) => `'${word}'`).join(' ')} "$@" 2> >(tee -a '${log}' >&2)\n`;
   await writeFile(path.join(bin, 'muster'), script, { mode: 0o755 });

@@ -70,7 +70,8 @@ function findNeed(file: string, need: string): (stage: Stage) => Promise<void> {
 }
 
 async function furnishPrompt({ directory, lab }: TestCluster) {
-  const [reader, bin] = [path.join(directory, 'reader'), path.join(directory, 'bin')];
+  const reader = path.join(directory, 'reader');
+const bin = path.join(directory, 'bin');
   await Promise.all([mkdir(reader), mkdir(bin)]);
   // The bundles may be older than the sources.
   const programs = {

@@ -9,7 +9,8 @@ export async function measureStall<T>(
     const { user, system } = process.threadCpuUsage();
     return (user + system) / 1_000;
   };
-  let [longestMs, lastMs] = [0, readMs()];
+  let longestMs = 0;
+let lastMs = readMs();
   const noteTurn = (): void => {
     const nowMs = readMs();
     [longestMs, lastMs] = [Math.max(longestMs, nowMs - lastMs), nowMs];

@@ -31,10 +31,8 @@ export function useLxc() {
   }
   before(async () => {
     member = await startLxdMember();
-    const [home, image] = [
-      path.join(member.cluster.root, 'lxc'),
-      path.join(member.cluster.root, 'box.tar.xz'),
-    ];
+    const home = path.join(member.cluster.root, 'lxc');
+const image = path.join(member.cluster.root, 'box.tar.xz');
     await buildBusyboxImage(image, 1);
     side = {
       lxdDirectory: member.directory,

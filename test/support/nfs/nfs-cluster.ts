@@ -72,7 +72,8 @@ export async function addNfsPools(
   pools: readonly string[],
   mountOptions: readonly string[] = [],
 ): Promise<ReturnType<NfsCluster['server']>> {
-  const [address, port] = [`${describeNetwork(cluster.lab.spec)}.1`, await findFreePort()];
+  const address = `${describeNetwork(cluster.lab.spec)}.1`;
+const port = await findFreePort();
   const ganesha = await startGanesha({ directory: directory, address, port, leaseSeconds });
   const server = stack.adopt({ ...ganesha, address, port }, (one) => one.stop());
   const spec = {

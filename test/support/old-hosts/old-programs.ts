@@ -24,7 +24,8 @@ export function findOldPrograms(kind: OldKind): OldPrograms {
   const needed = kind === 'lxd' ? path.join(home, 'lxd') : home;
   if (!existsSync(needed)) throw new Error(`${needed} is missing: run "sh scripts/setup long"`);
   if (kind === 'lxd') {
-    const [daemon, client] = [path.join(home, 'lxd'), path.join(home, 'lxc')];
+    const daemon = path.join(home, 'lxd');
+const client = path.join(home, 'lxc');
     return { tree: '', daemon, clientName: 'lxc', client: [client], variablePrefix: 'LXD' };
   }
   const [loader = ''] = globSync(`${home}/usr/lib/*-linux-gnu/ld-linux*`);

@@ -113,7 +113,8 @@ export class BridgeStage {
           );
         },
       };
-      const [directory, portsDirectory] = [join(this.#directory, member), join(this.#directory, 'ports')];
+      const directory = join(this.#directory, member);
+const portsDirectory = join(this.#directory, 'ports');
       this.#drivers.set(
         member,
         createBridgeDriver({ commands, clock: systemClock, directory, portsDirectory }),
@@ -178,7 +179,8 @@ export class BridgeStage {
       ip route add default via ${outside.ipv4}; ip -6 route add default via ${outside.ipv6}
       [ ! -d /proc/sys/net/bridge ] || echo 0 | tee /proc/sys/net/bridge/bridge-nf-call-*`,
     );
-    const [driver, network] = [this.#drivers.get(member), this.#spec(member)];
+    const driver = this.#drivers.get(member);
+const network = this.#spec(member);
     for (const piece of driver?.render(network) ?? [])
       await driver?.apply(network, { action: 'putPiece', piece, network }, signal);
   }

@@ -31,7 +31,9 @@ export const players = Object.keys(cast) as readonly Player[]; // as the literal
 export const outside = { ipv4: '198.51.100.9', ipv6: '2001:db8:100::9' } as const;
 
 function play(namespace: string, labels: Record<string, string>, member: number, host: number) {
-  const [ipv4, ipv6, hwaddr] = [`10.77.0.${host}`, `fd77::${host}`, `02:00:00:00:00:${host}`];
+  const ipv4 = `10.77.0.${host}`;
+const ipv6 = `fd77::${host}`;
+const hwaddr = `02:00:00:00:00:${host}`;
   return { namespace, labels, member, ipv4, ipv6, hwaddr, linkLocal: `fe80::ff:fe00:${host}` };
 }
 

@@ -26,7 +26,9 @@ export async function startFaultyBucket(directory: string, address: string): Pro
   if (!existsSync(program))
     throw new Error(`${program} is missing: put micromamba on the PATH, and run "sh scripts/setup full"`);
   await using stack = new AsyncDisposableStack();
-  const [user, password, port] = ['backups', 'not-much-of-a-secret', await findFreePort()];
+  const user = 'backups';
+const password = 'not-much-of-a-secret';
+const port = await findFreePort();
   await mkdir(path.join(directory, 'backups'), { recursive: true });
   const env = {
     PATH: process.env['PATH'],

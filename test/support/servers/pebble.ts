@@ -122,7 +122,8 @@ export async function fetchFingerprint(
 }
 
 export async function createServerCertificate(ip: string) {
-  const [keyPem, key] = [createPrivateKeyPem(), createPrivateKeyPem()];
+  const keyPem = createPrivateKeyPem();
+const key = createPrivateKeyPem();
   const caPem = await createAuthority('pebble', keyPem, Date.now());
   const request = { name: 'pebble', hosts: [ip], publicKeyPem: publicKeyPemOf(key) };
   return { caPem, key, cert: await signMemberCertificate({ certPem: caPem, keyPem }, request, Date.now()) };

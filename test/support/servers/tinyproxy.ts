@@ -23,11 +23,9 @@ export interface TinyproxyOptions {
 export async function startTinyproxy(options: TinyproxyOptions = {}): Promise<Tinyproxy> {
   const { address = '127.0.0.1', login, hosts = '' } = options;
   const directory = await mkdtemp(join(tmpdir(), 'tinyproxy-'));
-  const [log, config, hostsFile] = [
-    join(directory, 'log'),
-    join(directory, 'config'),
-    join(directory, 'hosts'),
-  ];
+  const log = join(directory, 'log');
+const config = join(directory, 'config');
+const hostsFile = join(directory, 'hosts');
   const port = await findFreePort();
   const lines = [`Port ${port}`, `Listen ${address}`, `LogFile "${log}"`, 'LogLevel Info', 'Timeout 60'];
   if (login !== undefined) lines.push(`BasicAuth ${login.username} ${login.password}`);

@@ -44,7 +44,8 @@ async function findReleases(): Promise<Record<'current' | 'previous', Release>> 
     const musterd = ['env', `MUSTER_ARTIFICIAL_FEATURE_LEVEL=${newest - 1}`, ...current.musterd] as const;
     return { current, previous: { ...current, musterd } };
   }
-  const [muster, musterd] = [path.join(tree, 'build/bin/muster'), path.join(tree, 'build/bin/musterd')];
+  const muster = path.join(tree, 'build/bin/muster');
+const musterd = path.join(tree, 'build/bin/musterd');
   return { current, previous: { version: await readVersionOf(tree), muster: [muster], musterd: [musterd] } };
 }
 

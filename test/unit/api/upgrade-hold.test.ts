@@ -4,7 +4,8 @@ import type { Cluster } from '../../../src/api/generated/cluster.ts';
 import { buildMember } from '../../support/build-objects.ts';
 
 const own = { newest: 6, oldest: 1 };
-const [earlier, now] = ['2026-01-01T00:00:00Z', '2026-01-02T00:00:00Z'];
+const earlier = '2026-01-01T00:00:00Z';
+const now = '2026-01-02T00:00:00Z';
 const held = { status: { featureLevel: 5, upgradeHold: { level: 6 } } } as Cluster;
 
 describe('api/cluster/upgrade-hold', () => {

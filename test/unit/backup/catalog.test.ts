@@ -115,7 +115,8 @@ describe('backup: which one is read', () => {
 
 describe('backup: what it has to hold', () => {
   const devices = { data: { type: 'disk', disk: { path: '/data', volume: 'rows' } } } as const;
-  const [labels, status] = [{ tier: 'db' }, { imageDigest: 'none' }];
+  const labels = { tier: 'db' };
+const status = { imageDigest: 'none' };
   const objects = {
     profiles: [],
     instances: [

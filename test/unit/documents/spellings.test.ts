@@ -131,10 +131,8 @@ describe('documents: spellings of one document give one result', function () {
       record({ a: service, b: service }),
       choices,
       async (services, choose) => {
-        const [read, clean] = [
-          await compose(spell({ services }, choose)),
-          await compose(JSON.stringify({ services })),
-        ];
+        const read = await compose(spell({ services }, choose));
+const clean = await compose(JSON.stringify({ services }));
         assert.deepEqual(
           read.objects.map(({ kind }) => kind),
           ['Image', 'Instance', 'Instance'],

@@ -120,7 +120,8 @@ describe('manifests/git', () => {
     });
 
     it('ignores a CRD with invalid names', async () => {
-      const [names, versions] = [{ kind: 'Thing', plural: 'things' }, [{ name: 'v1', served: true }]];
+      const names = { kind: 'Thing', plural: 'things' };
+const versions = [{ name: 'v1', served: true }];
       const count = async (group: string, more: object = {}) =>
         (
           await plan([

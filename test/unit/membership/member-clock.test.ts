@@ -9,7 +9,8 @@ import { expectTime, findMajorityOffset } from '../../../src/membership/clock/ju
 import { MemberClock } from '../../../src/membership/clock/member-clock.ts';
 import { FakeClock } from '../../support/fake-clock.ts';
 
-const [startMs, dayMs] = [Date.UTC(2_027, 0), 86_400_000];
+const startMs = Date.UTC(2_027, 0);
+const dayMs = 86_400_000;
 
 function jumpBy(skewMs: number) {
   const host = { ...systemClock, now: () => startMs, monotonicMs: () => 0 };

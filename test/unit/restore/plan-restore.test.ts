@@ -109,7 +109,8 @@ function summarize({ first, images, volumes, instances, last }: RestorePlan): st
 
 const whole = { kind: 'Namespace', namespace: 'default' } as const;
 const ofVolume = { kind: 'StorageVolume', namespace: 'default', name: 'data' } as const;
-const [web, other] = [instance('web'), instance('other')];
+const web = instance('web');
+const other = instance('other');
 
 describe('planRestore', () => {
   const plans: readonly (readonly [string, Case, string])[] = [

@@ -41,7 +41,8 @@ describe('followChanges', () => {
   });
 
   it('ends one wait, and not the next, when any source changes', async () => {
-    const [first, second] = [buildSource(), buildSource()];
+    const first = buildSource();
+const second = buildSource();
     const changes = followChanges([first.source, second.source], new FakeClock());
     const wait = changes.wait(1_000, never);
     assert.equal(await isOver(wait), false);

@@ -24,7 +24,10 @@ const cut = new Error('cut');
 
 /** Answers each request with the next of the script, and tells what was asked and each state that could have been drawn. */
 async function play(script: readonly (Error | Page<KubernetesObject> | readonly Event[])[]) {
-  const [rest, asked, shown, over] = [[...script], [] as string[], [] as string[], new AbortController()];
+  const rest = [...script];
+const asked = [] as string[];
+const shown = [] as string[];
+const over = new AbortController();
   const next = <T>(question: string): Promise<T> => {
     asked.push(question);
     const answer = rest.shift();

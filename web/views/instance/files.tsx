@@ -61,7 +61,8 @@ export function Files({ instance }: { readonly instance: Instance }) {
   });
   const answer = useSignal<Answer<readonly FileEntry[] | 'file'> & { path?: string }>({});
   const round = useSignal(0);
-  const [here, mayRead] = [pathOf(), may(rightTo('get'))];
+  const here = pathOf();
+const mayRead = may(rightTo('get'));
   useEffect(() => {
     let isCurrent = true;
     const show = (found: typeof answer.value): void => {

@@ -31,7 +31,8 @@ export async function rollBack(
   set: InstanceSet,
   { revision, template }: InstanceSetStatusRevision,
 ): Promise<void> {
-  const [path, before] = [['spec', 'template'], set.spec.template];
+  const path = ['spec', 'template'];
+const before = set.spec.template;
   const write = toChange(instanceSets, set, listChanges(before, template, path));
   await commit({ ...write, changes: [{ path, before, after: template }] }, { verb: 'Roll back' });
   report({ text: `Rolling back ${nameAll([set])}. Revision ${revision} gets the next number.` });

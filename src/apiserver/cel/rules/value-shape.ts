@@ -111,7 +111,8 @@ function objectShape(schema: OpenApiSchema, isResource: boolean): ValueShape {
   const fields = new Map<string, Field>();
   const names = new Map<string, string>();
   for (const [key, child] of Object.entries(described)) {
-    const [name, shape] = [escapeName(key), shapeOf(child)];
+    const name = escapeName(key);
+const shape = shapeOf(child);
     if (name === undefined || shape === undefined) continue;
     fields.set(name, { key, shape });
     names.set(key, name);

@@ -21,7 +21,8 @@ const removedHere: Difference = { ...none, removed: leafSet };
 /** `undefined` means absent. The order of list items matters only in atomic lists. */
 export function compareValues(before: unknown, after: unknown, type: FieldType): Difference {
   if (before === after) return none;
-  const [left, right] = [typeOfValue(type, before), typeOfValue(type, after)];
+  const left = typeOfValue(type, before);
+const right = typeOfValue(type, after);
   if (before !== undefined && after !== undefined && left.kind !== right.kind) {
     return compareKinds(before, after, type);
   }
@@ -49,10 +50,12 @@ function emptied(value: unknown): unknown {
 }
 
 function compareKeys(before: unknown, after: unknown, type: MapType): Difference {
-  const [left, right] = [asObject(before), asObject(after)];
+  const left = asObject(before);
+const right = asObject(after);
   const below = new DifferencesBelow();
   const compareKey = (key: string): void => {
-    const [old, fresh] = [ownProperty(left, key), ownProperty(right, key)];
+    const old = ownProperty(left, key);
+const fresh = ownProperty(right, key);
     below.add(fieldElement(key), compareValues(old, fresh, typeOfStoredKey(type, key)));
   };
   for (const key of Object.keys(left)) if (left[key] !== ownProperty(right, key)) compareKey(key);
@@ -61,10 +64,12 @@ function compareKeys(before: unknown, after: unknown, type: MapType): Difference
 }
 
 function compareItems(before: unknown, after: unknown, type: ListType): Difference {
-  const [left, right] = [groupItems(before, type), groupItems(after, type)];
+  const left = groupItems(before, type);
+const right = groupItems(after, type);
   const below = new DifferencesBelow();
   const compareGroup = (element: PathElement): void => {
-    const [old = [], fresh = []] = [left.get(element), right.get(element)];
+    const old = (left.get(element)) ?? [];
+const fresh = (right.get(element)) ?? [];
     // Items with the same identity are compared together, as one field.
     const difference =
       old.length <= 1 && fresh.length <= 1

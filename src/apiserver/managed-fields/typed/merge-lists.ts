@@ -27,7 +27,9 @@ function orderItems(live: readonly ListItem[], applied: readonly ListItem[]): Or
   const inApplied = new Set(applied.map(({ element }) => element));
   /** The items that are in both lists, in applied order. `next` indexes the first one not taken yet. */
   const shared = applied.map(({ element }) => element).filter((element) => inLive.has(element));
-  let [left, right, next] = [0, 0, 0];
+  let left = 0;
+let right = 0;
+let next = 0;
   const ordered: OrderedItem[] = [];
   const takeApplied = (): void => {
     const fresh = applied[right];

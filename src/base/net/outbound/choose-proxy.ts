@@ -47,7 +47,8 @@ export function parseProxy(text: string): HttpProxy | undefined {
   if (`${url.pathname}${url.search}${url.hash}` !== '/') return undefined;
   if (url.username === '' && url.password === '') return { origin: url.origin };
   try {
-    const [username, password] = [decodeURIComponent(url.username), decodeURIComponent(url.password)];
+    const username = decodeURIComponent(url.username);
+const password = decodeURIComponent(url.password);
     return { origin: url.origin, credentials: { username, password } };
   } catch {
     return undefined;
@@ -95,7 +96,8 @@ function matchesHost(entry: string, url: URL): boolean {
   const withPort = /^\[(.+)\](?::(\d+))?$/.exec(entry) ?? /^([^:]+):(\d+)$/.exec(entry);
   const [, name = entry, port] = withPort ?? [];
   if (port !== undefined && Number(port) !== portOf(url)) return false;
-  const [range, address] = [parseRange(name), parseRange(hostOf(url))];
+  const range = parseRange(name);
+const address = parseRange(hostOf(url));
   if (address !== undefined)
     return range?.bits === address.bits && range.first <= address.first && address.first <= range.last;
   const domain = name.toLowerCase().replace(/^\*?\.|\.$/g, '');

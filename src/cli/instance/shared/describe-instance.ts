@@ -15,7 +15,8 @@ import { findDueRequests } from '../../../api/storage/disk-requests.ts';
 export function describeInstance(instance: Instance, expanded: ExpandedInstance, space?: DiskSpace): string {
   const { metadata, spec, status } = instance;
   const progress = classifyProgress(instance);
-  const [claim, deadline] = [findClaim(instance), status?.claim?.deadline];
+  const claim = findClaim(instance);
+const deadline = status?.claim?.deadline;
   const lines: readonly (readonly [string, string | undefined])[] = [
     ['Name', metadata.name],
     ['Namespace', metadata.namespace],

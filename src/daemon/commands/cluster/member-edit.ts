@@ -35,7 +35,8 @@ export function evaluateEdit(before: readonly EditableMember[], text: string, fi
   if (problem !== undefined) return { kind: 'refused', problem };
   const isChanged = (field: 'address' | 'role'): boolean =>
     members.some((member, index) => member[field] !== before[index]?.[field]);
-  const [areAddressesChanged, areRolesChanged] = [isChanged('address'), isChanged('role')];
+  const areAddressesChanged = isChanged('address');
+const areRolesChanged = isChanged('role');
   if (!areRolesChanged && !areAddressesChanged) return { kind: 'unchanged' };
   return { kind: 'edited', members, areAddressesChanged, areRolesChanged };
 }

@@ -64,7 +64,8 @@ export async function openPullWorkspace(deps: PullWorkspaceDeps, registry: Regis
     throw new NotFetchedError(`fetching from a registry: run "apt-get install ${missing}" on this member`);
   const ids = { base: randomInt(idBlocks.first, idBlocks.end) * idBlocks.size, count: idBlocks.size };
   const home = await mkdtemp(join(deps.directory, 'pull-'));
-  const [directory, etc] = [join(home, 'disk'), join(home, 'etc')];
+  const directory = join(home, 'disk');
+const etc = join(home, 'etc');
   await using undo = new AsyncDisposableStack();
   undo.defer(() => removePullWorkspace(deps.commands, home));
   await chmod(home, 0o711);

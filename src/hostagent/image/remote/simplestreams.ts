@@ -152,7 +152,8 @@ function buildContent(
   items: readonly (Fields | undefined)[],
 ): Pick<RemoteImage, 'digest' | 'files'> | undefined {
   const files = items.flatMap((item) => {
-    const [path, sizeBytes] = [asText(item?.['path']), item?.['size']];
+    const path = asText(item?.['path']);
+const sizeBytes = item?.['size'];
     return path !== '' && Number.isSafeInteger(sizeBytes) ? [{ path, sizeBytes: Number(sizeBytes) }] : [];
   });
   const isWhole = files.length === items.length && /^[0-9a-f]{64}$/.test(asText(sha256));

@@ -263,7 +263,8 @@ export function createInstanceDisks({
       removedSpares.delete(volume);
       if (!jobs.isBusy(volume)) replacements.set(volume, request.doing);
       return jobs.ensure({ on: volume, ...request }, async (report, signal) => {
-        const [origin, place] = [await requirePlace(from), await requirePlace(to)];
+        const origin = await requirePlace(from);
+const place = await requirePlace(to);
         const source: VolumeSource = (call, until, input) =>
           origin.driver.send(origin.pool, { volume, call, input }, until);
         const tag = tagReceiver(volume);

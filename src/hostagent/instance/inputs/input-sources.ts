@@ -45,7 +45,8 @@ export class InputSources {
     instance: Instance,
     getProfile: (name: string) => Profile | undefined,
   ): Promise<ResolvedInputs> {
-    const [key, { namespace = '' }] = [keyOf(instance), instance.metadata];
+    const key = keyOf(instance);
+const { namespace = '' } = instance.metadata;
     const fields = expandPresent(instance, getProfile);
     const watches = new Set(listReferences(fields).map((reference) => this.#watch(namespace, reference)));
     for (const { users } of watches) users.add(key);

@@ -161,7 +161,8 @@ export async function writeAgentLoader(
   signal: AbortSignal,
 ): Promise<readonly string[]> {
   if (!hasAgentLoader(spec)) return [];
-  const [share, cd] = [join(home, guestFiles.loaderShare), join(home, guestFiles.loaderCd)];
+  const share = join(home, guestFiles.loaderShare);
+const cd = join(home, guestFiles.loaderCd);
   const scripts = { ...describeAgentScripts(spec), 'incus-agent': standIn, 'lxd-agent': standIn };
   await rm(share, { recursive: true, force: true });
   await mkdir(share);

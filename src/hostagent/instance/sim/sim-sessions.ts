@@ -45,7 +45,9 @@ export function createSimSessions(
 }
 
 function openSession([program = 'cat']: readonly string[], signal: AbortSignal): Session {
-  const [stdin, stdout, stderr] = [new PassThrough(), new PassThrough(), new PassThrough()];
+  const stdin = new PassThrough();
+const stdout = new PassThrough();
+const stderr = new PassThrough();
   const run = async (): Promise<number> => {
     if (program === 'cat') {
       stdin.pipe(stdout);

@@ -8,7 +8,8 @@ export function compareUsage(
   { atMs, seconds }: { readonly atMs: number; readonly seconds: number },
 ): UsageSample {
   const rate = (count: (usage: InstanceUsage) => number): number => {
-    const [from, to] = [before === undefined ? 0 : count(before), count(after)];
+    const from = before === undefined ? 0 : count(before);
+const to = count(after);
     // Counters reset at each start.
     return (to < from ? to : to - from) / seconds;
   };

@@ -32,7 +32,8 @@ export function linkOf({ hwaddr, mtu, ipv4, ipv6, externalInterfaces }: NetworkS
 function addressesIn(subnet: SubnetSpec | undefined): readonly string[] {
   if (subnet === undefined) return [];
   const { address, nodeAddress } = subnet;
-  const [gateway, size] = [hostOfCidr(address), address.slice(address.indexOf('/'))];
+  const gateway = hostOfCidr(address);
+const size = address.slice(address.indexOf('/'));
   if (nodeAddress === undefined) return [gateway + size];
   return [nodeAddress + size, `${gateway}/${gateway.includes(':') ? 128 : 32}`];
 }

@@ -35,7 +35,8 @@ export function renderWireGuard(
   networks: readonly Network[],
   memberName: string,
 ): WireGuardSpec | undefined {
-  const [port, all] = [findWireGuardPort(cluster), cluster?.status?.wireGuardPeers ?? []];
+  const port = findWireGuardPort(cluster);
+const all = cluster?.status?.wireGuardPeers ?? [];
   const own = all.find(({ member }) => member === memberName);
   if (port === undefined || own === undefined) return undefined;
   const peers = all.flatMap(({ address, endpoint, member, publicKey }) =>

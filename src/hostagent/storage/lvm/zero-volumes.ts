@@ -35,7 +35,8 @@ export async function finishZeroing(group: Group, disk: Disk): Promise<void> {
   const [row] = await report(group, 'lvs', 'lv_tags,lv_size', disk.id);
   const dirty = readTag(row?.['lv_tags'], dirtyTag);
   if (dirty === undefined) return;
-  const [from, bytes] = [Number(dirty), Number(row?.['lv_size'])];
+  const from = Number(dirty);
+const bytes = Number(row?.['lv_size']);
   const to = Math.min(bytes, from + stepBytes);
   await zeroRange(group, disk, from, to);
   const next = to < bytes ? ['--addtag', `${dirtyTag}${to}`] : [];

@@ -40,7 +40,8 @@ export async function withDraft(
 }
 
 export async function place(turn: Turn, draft: Disk, name: string): Promise<void> {
-  const [former, { keepAs }] = [findDisk(turn, name), turn];
+  const former = findDisk(turn, name);
+const { keepAs } = turn;
   await unmount(turn, draft.name, draft);
   await unmount(turn, name);
   if (former !== undefined && keepAs !== undefined && findDisk(turn, keepAs) === undefined) {

@@ -12,7 +12,8 @@ export function predictChange(datasets: readonly Dataset[], args: DatasetChange)
   const path = args.at(-1) ?? '';
   const valueOf = (property: string): string | undefined =>
     args.find((arg) => arg.startsWith(`${property}=`))?.slice(property.length + 1);
-  const [disk, quota] = [valueOf(nameProperty), valueOf('refquota')];
+  const disk = valueOf(nameProperty);
+const quota = valueOf('refquota');
   const isAffected = (one: Dataset): boolean => one.path === path || one.path.startsWith(`${path}@`);
   switch (verb) {
     case 'create':

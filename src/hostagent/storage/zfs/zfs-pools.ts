@@ -186,7 +186,8 @@ function parseStatus(zpool: string, text: string): PoolHealth {
   const leaves = [...text.matchAll(/^\t +(\/\S+) +[A-Z]+ +(\d+ +\d+ +\d+)/gm)].map(
     ([, path = '', counts = '']) => ({ path, hasErrors: /[1-9]/.test(counts) }),
   );
-  const [state = 'in an unknown state', scrub] = [field('state'), field('scan')];
+  const state = (field('state')) ?? 'in an unknown state';
+const scrub = field('scan');
   const faults = [
     ...(state === 'ONLINE' ? [] : [`zpool ${zpool} is ${state}`]),
     ...(/data errors,|Permanent errors/.test(field('errors') ?? '') ? [`zpool ${zpool} has lost data`] : []),

@@ -31,7 +31,8 @@ export const groupRoutes: readonly Route[] = [
     path: '/cluster/groups',
     async handle(call) {
       const body = await call.readBody();
-      const [name, description] = [body.text('name'), body.text('description')];
+      const name = body.text('name');
+const description = body.text('description');
       const names = body.texts('members') ?? [];
       body.finish();
       return createGroup(call, checkName('cluster group', name), description, names);
@@ -43,7 +44,8 @@ export const groupRoutes: readonly Route[] = [
     handle: async (call) => show(viewGroup(await getGroup(call), await listObjects(call, members))),
   },
   ...updateRoutes(path, async (call, merge) => {
-    const [group, all] = [await getGroup(call), await listObjects(call, members)];
+    const group = await getGroup(call);
+const all = await listObjects(call, members);
     const body = merge(viewGroup(group, all));
     const changes = planMembers(all, group.metadata.name, body.texts('members') ?? []);
     await changeObject(call, clusterGroups, group, (stored) => ({

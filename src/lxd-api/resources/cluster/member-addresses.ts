@@ -26,7 +26,8 @@ export async function changeAddresses(
       400,
       `In a cluster of several members, change ${memberAddressKey} with "muster cluster set MEMBER"`,
     );
-  const [former, wanted] = [read(before[clientAddressKey]), read(after[clientAddressKey])];
+  const former = read(before[clientAddressKey]);
+const wanted = read(after[clientAddressKey]);
   const isServed = wanted === undefined || /^(0\.0\.0\.0|\[::\]):/.test(wanted);
   const { clientAddresses: stored = [] } = member.spec;
   const listed =

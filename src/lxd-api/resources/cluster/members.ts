@@ -80,7 +80,8 @@ async function updateMember(call: Call, merge: Merge): Promise<void> {
   await changeObject(call, members, await getMember(call), async (stored) => {
     const view = viewMember(stored);
     const body = merge(view);
-    const [roles, groups] = [body.texts('roles') ?? [], body.texts('groups') ?? []];
+    const roles = body.texts('roles') ?? [];
+const groups = body.texts('groups') ?? [];
     const added = roles.find((role) => isDatabaseRole(role) && !view.roles.includes(role));
     if (added !== undefined) throw new LxdError(400, `The "${added}" role cannot be added at this time`);
     if (groups.length === 0) throw new LxdError(400, 'Cluster members need to belong to at least one group');
@@ -101,7 +102,8 @@ async function updateMember(call: Call, merge: Merge): Promise<void> {
 /** The member restarts under its new name, so it cannot report its own rename. */
 async function renameMember(call: Call): Promise<Reply> {
   const name = (await call.readBody()).text('server_name') ?? '';
-  const [member, problem] = [await getMember(call), findNameProblem(name)];
+  const member = await getMember(call);
+const problem = findNameProblem(name);
   if (problem !== undefined) throw new LxdError(400, problem);
   await requireFreeName(call, members, name, `A cluster member already exists with name "${name}"`);
   if (!isTrue(member.status, 'Online'))
@@ -164,7 +166,8 @@ async function requireEmpty(call: Call, name: string): Promise<void> {
 
 async function changeState(call: Call): Promise<Reply> {
   const body = await call.readBody();
-  const [action, mode] = [body.text('action'), body.text('mode')];
+  const action = body.text('action');
+const mode = body.text('mode');
   body.finish();
   if (action !== 'evacuate' && action !== 'restore')
     throw new LxdError(400, `Unknown action "${action ?? ''}"`);

@@ -39,7 +39,8 @@ export const imageRoutes: readonly Route[] = [
     const entry = await getEntry(call);
     const body = merge(viewImage(entry));
     refuseUnsupported(body);
-    const [properties, expiresAt] = [body.values('properties') ?? {}, readExpiry(body)];
+    const properties = body.values('properties') ?? {};
+const expiresAt = readExpiry(body);
     for (const image of entry.images) {
       const isOwn = isDeepStrictEqual(properties, ownProperties(image));
       // As in LXD, the flag has no effect on an image that has no server.
@@ -126,7 +127,8 @@ async function listImages(call: Call): Promise<Reply> {
 
 /** Lets another server download this image from this member, as the caller. The secret begins with its operation's ID. */
 async function createSecret(call: Call): Promise<Reply> {
-  const [{ fingerprint }, own] = [await getEntry(call), randomBytes(32).toString('hex')];
+  const { fingerprint } = await getEntry(call);
+const own = randomBytes(32).toString('hex');
   const reply = call.startOperation({
     description: 'Image download token',
     mayCancel: true,

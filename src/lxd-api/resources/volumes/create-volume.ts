@@ -32,8 +32,10 @@ import {
 export async function createVolume(call: Call): Promise<Reply> {
   if (call.request.headers['content-type'] === 'application/octet-stream') return importVolume(call);
   const body = await call.readBody();
-  const [pool, name] = [call.param('pool'), checkName('volume', body.text('name'))];
-  const [config, source] = [body.values('config') ?? {}, body.object('source')];
+  const pool = call.param('pool');
+const name = checkName('volume', body.text('name'));
+  const config = body.values('config') ?? {};
+const source = body.object('source');
   const contentType = body.text('content_type') as StorageVolume['spec']['contentType']; // the API refuses other values
   const spec = { pool, description: body.text('description'), contentType };
   if ((body.text('type') ?? 'custom') !== 'custom')
@@ -75,7 +77,8 @@ function requireUsable({ server, target = server.memberName }: Call, pool: strin
 }
 
 async function importVolume(call: Call): Promise<Reply> {
-  const [pool, given] = [call.param('pool'), readHeader(call, 'name')];
+  const pool = call.param('pool');
+const given = readHeader(call, 'name');
   if (readHeader(call, 'type') !== undefined) throw notSupported('Importing an ISO image');
   const name = given === undefined ? '-' : checkName('volume', given);
   await requirePool(call, pool);
@@ -119,7 +122,8 @@ async function copyVolume(call: Call, source: Body, wanted: StorageVolume): Prom
     source.flag('volume_only') === true ||
     (await listSnapshots(from, original)).length === 0;
   const { pool, size = original.spec.size, description, snapshots, config } = wanted.spec;
-  const [copy, member] = [wanted.metadata.name, call.target];
+  const copy = wanted.metadata.name;
+const member = call.target;
   return call.startOperation({
     description: 'Copying storage volume',
     resources: { storage_volumes: [locateVolume(wanted)] },
@@ -156,10 +160,8 @@ async function copyVolume(call: Call, source: Body, wanted: StorageVolume): Prom
 export async function moveVolume(call: Call): Promise<Reply> {
   const body = await call.readBody();
   const volume = await getVolume(call);
-  const [name, pool] = [
-    checkName('volume', body.text('name')),
-    toObjectName(body.text('pool') ?? volume.spec.pool),
-  ];
+  const name = checkName('volume', body.text('name'));
+const pool = toObjectName(body.text('pool') ?? volume.spec.pool);
   const targetNamespace = checkName('project', body.text('project') ?? call.namespace);
   body.finish(['volume_only']);
   await requirePool(call, pool);

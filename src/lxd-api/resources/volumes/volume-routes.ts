@@ -104,7 +104,8 @@ export const volumeRoutes: RouteGroup = {
       method: 'POST',
       path: snapshotPath,
       async handle(call) {
-        const [body, [volume, snapshot]] = [await call.readBody(), await getBoth(call)];
+        const body = await call.readBody();
+const [volume, snapshot] = await getBoth(call);
         const name = body.text('name');
         body.finish();
         return renameSnapshot(call, snapshot, name, { storage_volumes: [locateVolume(volume)] });
@@ -150,7 +151,8 @@ async function getBoth(call: Call) {
 
 /** As in LXD, the list has the snapshots of volumes, and the root disks of instances. */
 async function listVolumes(given: Call): Promise<Reply> {
-  const [call, pool] = [widenToAllProjects(given), given.param('pool')];
+  const call = widenToAllProjects(given);
+const pool = given.param('pool');
   // A project that shares volumes still has its own root disks.
   const own = widenToAllProjects({ ...given, namespace: readProjectName(given.query) });
   await requirePool(call, pool);
@@ -167,7 +169,8 @@ async function listVolumes(given: Call): Promise<Reply> {
     ),
   );
   const roots = all.flatMap(({ metadata: { name, namespace: project }, spec, status }) => {
-    const [path, type] = [pathOf(['instances', name], project), instanceType(spec)];
+    const path = pathOf(['instances', name], project);
+const type = instanceType(spec);
     const view = {
       name,
       type,
@@ -228,7 +231,8 @@ async function deleteVolume(call: Call): Promise<Reply> {
 }
 
 async function createSnapshot(call: Call): Promise<Reply> {
-  const [body, volume] = [await call.readBody(), await getVolume(call)];
+  const body = await call.readBody();
+const volume = await getVolume(call);
   const problem = explainNotCreated(volume);
   if (problem !== undefined) throw new LxdError(400, problem);
   const short = checkName('snapshot', body.text('name') ?? chooseName(await listSnapshots(call, volume)));

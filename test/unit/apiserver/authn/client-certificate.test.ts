@@ -38,11 +38,10 @@ describe('apiserver/authn/client-certificate: two authorities', () => {
 
   it('accepts certificates of either CA, and closes a connection whose CA is no longer trusted', async () => {
     const whoIs = authenticate();
-    const [old, young] = [
-      await former.issueClient('ada', ['staff']),
-      await next.issueClient('bob', ['staff']),
-    ];
-    const [oldSocket, youngSocket] = [connectionWith(old), connectionWith(young)];
+    const old = await former.issueClient('ada', ['staff']);
+const young = await next.issueClient('bob', ['staff']);
+    const oldSocket = connectionWith(old);
+const youngSocket = connectionWith(young);
     assert.equal(whoIs(oldSocket).name, 'ada');
     assert.throws(() => whoIs(youngSocket), /Unauthorized/);
     held.authorities = [next.caPem, former.caPem];

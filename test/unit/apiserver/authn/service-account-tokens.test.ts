@@ -11,7 +11,8 @@ const account = { namespace: 'default', name: 'bot', uid: 'u1' };
 
 describe('apiserver/authn/service-account-tokens', () => {
   it('accepts tokens of both keys, signs with the first, and rejects those of a removed key', async () => {
-    const [former, next] = [randomBytes(32), randomBytes(32)];
+    const former = randomBytes(32);
+const next = randomBytes(32);
     const held: { keys: ReturnType<TokenKeys> } = { keys: [former] };
     const store = createInMemoryStore();
     const object = { metadata: { name: account.name, namespace: account.namespace, uid: account.uid } };

@@ -67,10 +67,8 @@ describe('apiserver/authz: the ready-made roles', () => {
   before(async () => {
     const store = createInMemoryStore();
     const put = (place: string, object: object) => {
-      const [key, value] = [
-        `/registry/rbac.authorization.k8s.io/${place}`,
-        Buffer.from(JSON.stringify(object)),
-      ];
+      const key = `/registry/rbac.authorization.k8s.io/${place}`;
+const value = Buffer.from(JSON.stringify(object));
       return store.commit({ conditions: [], operations: [{ kind: 'put', key, value }] });
     };
     const objects = readdirSync(manifests).flatMap((file) =>

@@ -53,7 +53,8 @@ describe('apiserver/schema/value-validator', () => {
       }));
     const cases = schemas.chain((schema) => fc.tuple(fc.constant(schema), fc.array(valuesOf(schema))));
     const property = fc.property(cases, ([schema, values]) => {
-      const [whole, lazy] = [ajv.compile(toJsonSchema(schema)), createValueValidator(schema)];
+      const whole = ajv.compile(toJsonSchema(schema));
+const lazy = createValueValidator(schema);
       for (const value of values)
         assert.deepEqual(describeAll(lazy(value)), describeAll(whole(value) ? [] : (whole.errors ?? [])));
     });

@@ -1,7 +1,10 @@
 import assert from 'node:assert/strict';
 import { formatAge, formatAgeOf } from '../../../../src/api/formats/human-age.ts';
 
-const [minute, hour, day, year] = [60, 3600, 86_400, 365 * 86_400];
+const minute = 60;
+const hour = 3600;
+const day = 86_400;
+const year = 365 * 86_400;
 
 describe('apiserver/table/human-age', () => {
   const cases = [

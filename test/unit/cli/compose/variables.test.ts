@@ -4,7 +4,8 @@ import { parseEnvFile } from '../../../../src/cli/compose/parse-env-file.ts';
 import { compose } from '../../../support/compose.ts';
 
 function parse(text: string): Record<string, string> {
-  const [shell, variables] = [new Map([['SHELL', 'outer']]), new Map<string, string>()];
+  const shell = new Map([['SHELL', 'outer']]);
+const variables = new Map<string, string>();
   const scope = { lookUp: (name: string) => shell.get(name), charge: createCharge(), note: () => undefined };
   parseEnvFile({ file: '.env', text }, scope, variables);
   return Object.fromEntries(variables);

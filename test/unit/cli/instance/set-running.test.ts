@@ -72,7 +72,8 @@ describe('cli/instance/set-running', () => {
   }
 
   it('succeeds once the requested state is reached, despite other problems', async () => {
-    const [one, other] = [build('one', [stopped, stalled]), build('other', [running, stalled])];
+    const one = build('one', [stopped, stalled]);
+const other = build('other', [running, stalled]);
     const connection = connect([one, other]);
     await setRunning(connection, one, false);
     await setRunning(connection, other, true);

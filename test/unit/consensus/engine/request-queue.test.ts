@@ -22,7 +22,8 @@ function createQueue() {
 describe('consensus/engine/wire/request-queue', () => {
   it('sends one request at a time, in order', async () => {
     const { queue, sent, ask } = createQueue();
-    const [first, second] = [ask('a'), ask('b')];
+    const first = ask('a');
+const second = ask('b');
     assert.deepEqual(sent, ['a']);
     queue.deliver(answer);
     await first;

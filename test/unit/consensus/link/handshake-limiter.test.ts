@@ -12,7 +12,8 @@ describe('consensus/link/handshake-limiter', () => {
   it('closes handshakes that take too long, and keeps those that finish in time', async () => {
     const clock = new FakeClock();
     const admit = createHandshakeLimiter(clock, { connections: 8, timeoutMs: 100 });
-    const [quick, slow] = [buildConnection(), buildConnection()];
+    const quick = buildConnection();
+const slow = buildConnection();
     const leave = admit(quick);
     admit(slow);
     await clock.advance(99);

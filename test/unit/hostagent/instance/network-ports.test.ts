@@ -39,7 +39,8 @@ describe('hostagent/instance/network-ports of an instance that names a missing p
       spec: { profiles: ['missing'], devices: network ? { eth0: { type: 'nic', nic: { network } } } : {} },
     });
   const lan = (spec: Partial<Network['spec']>) => buildNetwork('lan', { spec });
-  const [closed, joined] = [lan({ namespaces: ['others'] }), lan({ bridge: { mode: 'vxlan' } })];
+  const closed = lan({ namespaces: ['others'] });
+const joined = lan({ bridge: { mode: 'vxlan' } });
   const port = { spec: { network: 'lan' } } as NetworkPort; // no more of it is read
   const refused = { ...port, status: { conditions: [buildCondition('Allocated', { status: 'False' })] } };
 

@@ -3,7 +3,8 @@ import { findRestore } from '../../../../src/hostagent/instance/disk/restore-dis
 import { lastRestoreOf } from '../../../../src/hostagent/volume/restore-volume.ts';
 
 describe('hostagent/volume: a restore that was done', () => {
-  const [older, newer] = [{ snapshot: 'monday' }, { snapshot: 'friday' }];
+  const older = { snapshot: 'monday' };
+const newer = { snapshot: 'friday' };
   const record = { pool: 'local', isMade: true, restored: newer };
 
   it('is not done again when the database returns to the time of an older one', () => {

@@ -66,7 +66,8 @@ describe('daemon/certificates/renew-users', () => {
   });
 
   it('signs certificates of the former CA again during a rotation', async () => {
-    const [former, next] = [await found(), await found()];
+    const former = await found();
+const next = await found();
     const file = await buildFile(former, 1);
     const renewed = await withRenewedUsers(file, trusting(next, former), nowMs);
     const data = renewed?.users[0]?.user['client-certificate-data'] ?? '';

@@ -13,7 +13,8 @@ describe('membership/links/link-route', () => {
     new X509Certificate(await signOwnCertificate(createPrivateKeyPem(), 'rome', Date.now()));
 
   it("admits a link's key, and no other, when anonymous clients have used up their limit", async () => {
-    const [own, other] = [await makeCertificate(), await makeCertificate()];
+    const own = await makeCertificate();
+const other = await makeCertificate();
     const record = { peer: { fingerprint: keyFingerprint(own) } };
     const links = { answering: () => ({ link: { metadata: { name: 'rome' } }, record }) };
     const route = createLinkRoute({ links } as unknown as LinkRouteDeps); // it answers nothing here

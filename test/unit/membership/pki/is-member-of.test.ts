@@ -5,7 +5,8 @@ import { createTestPki } from '../../../support/certificates.ts';
 
 describe('daemon/pki/is-member-of', () => {
   it('recognizes a member by a currently trusted CA', async () => {
-    const [former, next] = [await createTestPki(), await createTestPki()];
+    const former = await createTestPki();
+const next = await createTestPki();
     const held = { authorities: [former.caPem] };
     const isMember = isMemberOf({ authorities: () => held.authorities });
     const young = new X509Certificate((await next.issueMember('n1')).certPem);
@@ -17,7 +18,8 @@ describe('daemon/pki/is-member-of', () => {
   });
 
   it('recognizes a member by its key if no trusted CA has signed it', async () => {
-    const [own, elsewhere] = [await createTestPki(), await createTestPki()];
+    const own = await createTestPki();
+const elsewhere = await createTestPki();
     const known = await elsewhere.issueMember('n1');
     const isMember = isMemberOf({
       authorities: () => [own.caPem],

@@ -8,7 +8,8 @@ import {
   type AcmeWorld,
 } from '../../../../src/reconcilers/cluster/acme-plan.ts';
 
-const [minuteMs, dayMs] = [60_000, 86_400_000];
+const minuteMs = 60_000;
+const dayMs = 86_400_000;
 const directoryURL = 'https://ca.example/dir';
 const settings = { ...acmeSettings(undefined), domains: ['a.example'], agreeToTerms: true, directoryURL };
 const held = { domains: ['a.example'], directoryURL, validFromMs: 0, expiresMs: 90 * dayMs };

@@ -4,7 +4,9 @@ import type { InstanceStatus } from '../../../../src/api/generated/instance.ts';
 import { endLapsedClaims } from '../../../../src/reconcilers/instance/end-claim.ts';
 import { buildInstance } from '../../../support/build-objects.ts';
 
-const [past, now, future] = ['2026-01-01T00:00:00Z', '2026-01-01T12:00:00Z', '2026-01-02T00:00:00Z'];
+const past = '2026-01-01T00:00:00Z';
+const now = '2026-01-01T12:00:00Z';
+const future = '2026-01-02T00:00:00Z';
 const overwrite = { action: 'Overwrite', holder: 'BackupRestore r', uid: 'r', deadline: future } as const;
 const queued = { to: 'b', reason: 'Evacuation', phase: 'Pending', startedAt: past } as const;
 const copying = { ...queued, phase: 'Copying' } as const;

@@ -9,7 +9,9 @@ import { buildMember, buildNetwork, runStep } from '../../../support/build-objec
 
 const at = (name: string, address: string, addresses: string[] = []): Member =>
   buildMember(name, { spec: { address: `${address}:8443` }, status: { addresses } });
-const [a, b, c] = [at('a', '10.20.3.7'), at('b', '10.20.9.4'), at('c', '10.21.3.7')];
+const a = at('a', '10.20.3.7');
+const b = at('b', '10.20.9.4');
+const c = at('c', '10.21.3.7');
 const build = (spec: Partial<Network['spec']> = {}, ipv4Address = '10.9.0.1/24', name = 'lan') =>
   buildNetwork(name, { uid: 'u', spec: { bridge: { mode: 'vxlan' }, ...spec }, status: { ipv4Address } });
 const join = (network: ReturnType<typeof build>, members: readonly Member[], claims = new Claims()) =>
@@ -19,7 +21,8 @@ const addressesOf = ({ status }: Network) =>
 
 describe('reconcilers/network/joined', () => {
   it('gives members stable addresses from the top of the subnet, avoiding those of ports', async () => {
-    const [network, claims] = [build(), new Claims()];
+    const network = build();
+const claims = new Claims();
     claims.add('default/port', [{ scope: 'lan', value: '10.9.0.253' }]);
     await join(network, [c, b], claims);
     assert.deepEqual(addressesOf(network), ['b 10.9.0.254', 'c 10.9.0.252']);
@@ -44,7 +47,9 @@ describe('reconcilers/network/joined', () => {
   });
 
   it('gives no two networks the same tunnel ID', async () => {
-    const [first, second, claims] = [build(), build({}, '10.8.0.1/24', 'wan'), new Claims()];
+    const first = build();
+const second = build({}, '10.8.0.1/24', 'wan');
+const claims = new Claims();
     await join(first, [a], claims);
     await join(second, [a], claims);
     const chosen = second.status.tunnelId;

@@ -219,7 +219,8 @@ describe('reconcilers/transfer', () => {
       metadata: { name, uid: name },
       spec: { of: { kind: 'Instance', name: 'any' }, ...(from && { from: { name: from, uid: from } }) },
     });
-    const [first, second] = [build('a'), build('web.a')];
+    const first = build('a');
+const second = build('web.a');
     const other = `shop.a-${digestOf('web.a')}`;
     const nameCopy = createCopyNames([first, second], [build('shop.a', 'a')]);
     assert.deepEqual([nameCopy(first, 'shop.a'), nameCopy(second, 'shop.a')], ['shop.a', other]);

@@ -34,7 +34,8 @@ export function planLaunch(
   spec: Pick<RuntimeSpec, 'application' | 'environment' | 'hostname'>,
 ): Launch | undefined {
   if (ofImage === undefined && spec.application === undefined) return undefined;
-  const [image, own] = [ofImage ?? {}, spec.application ?? {}];
+  const image = ofImage ?? {};
+const own = spec.application ?? {};
   const { command = [], args = [] } = own.command === undefined ? { ...image, ...own } : own;
   const words = [...command, ...args];
   if (words.length === 0) throw refuse('its image has no command; set spec.application.command');

@@ -31,11 +31,9 @@ export async function prepareKernel(
   { intercepted, sysctl = {} }: KernelSpec,
   { seccompProfile }: Pick<InstanceHost, 'seccompProfile'>,
 ): Promise<KernelPlaces> {
-  const [hook, profile, socket] = [
-    join(directory, 'set-up-kernel'),
-    join(directory, 'seccomp'),
-    pathBeside(directory),
-  ];
+  const hook = join(directory, 'set-up-kernel');
+const profile = join(directory, 'seccomp');
+const socket = pathBeside(directory);
   const calls = [
     ...Object.entries(sysctl)
       .filter(([name]) => isNamespacedSysctl(name))

@@ -87,7 +87,8 @@ export class GuestFiles {
   /** Uses the same layout as in a container. Contents travel on standard input, and never in arguments. */
   async #publish(path: string, files: readonly InputFile[]): Promise<void> {
     using deadline = createDeadline(this.#clock, deliveryMs, 'writing files in the guest');
-    const [directory, generation] = [quoteForShell(path), nameGeneration(files)];
+    const directory = quoteForShell(path);
+const generation = nameGeneration(files);
     const tag = tagOfFiles(path);
     const run = (doing: string, script: string): Promise<void> =>
       this.#run(

@@ -120,7 +120,9 @@ export class QemuAgent {
 export async function askQemuAgent(socket: Duplex, execute: string): Promise<unknown> {
   const id = randomInt(2 ** 31);
   const echo = new RegExp(`\xff\\{"return": ?${id}\\}\r?\n`);
-  let [text, chunkCount, isSent] = ['', 0, false];
+  let text = '';
+let chunkCount = 0;
+let isSent = false;
   socket.write(`\xff${JSON.stringify({ execute: 'guest-sync-delimited', arguments: { id } })}\n`, 'latin1');
   for await (const chunk of socket as AsyncIterable<Buffer>) {
     text += chunk.toString('latin1');

@@ -120,7 +120,8 @@ export class BridgePolicies {
 
   #listNics(book: Pick<AddressBook, 'get'>): readonly LocalNic[] {
     return [...this.#nics.keys()].toSorted().flatMap((id) => {
-      const [nic, seat] = [this.#nics.get(id), book.get(id)];
+      const nic = this.#nics.get(id);
+const seat = book.get(id);
       if (nic === undefined || seat === undefined) return [];
       const { hwaddr, ipv4Address, ipv6Addresses } = seat;
       const addresses = [...(ipv4Address === undefined ? [] : [ipv4Address]), ...ipv6Addresses];

@@ -34,10 +34,8 @@ export function renderAclHooks(
   nics: readonly LocalNic[],
   policies: NetworkPolicies,
 ): Readonly<Record<'bridge' | 'inet', Chains>> {
-  const [receivers, senders] = [
-    listGuarded(nics, policies.acls.groups, 'ingress'),
-    listGuarded(nics, policies.acls.groups, 'egress'),
-  ];
+  const receivers = listGuarded(nics, policies.acls.groups, 'ingress');
+const senders = listGuarded(nics, policies.acls.groups, 'egress');
   return {
     bridge: renderPorts(receivers, senders),
     inet: { ...renderEntries(bridge, senders), ...renderReceivers(nics, receivers, policies) },
@@ -122,7 +120,8 @@ function renderRouted(receivers: readonly Guarded[]): readonly string[] {
 }
 
 function renderEntries({ interface: name, ipv4, ipv6 }: Bridge, senders: readonly Guarded[]): Chains {
-  const [from, to] = [`iifname "${name}"`, `oifname "${name}"`];
+  const from = `iifname "${name}"`;
+const to = `oifname "${name}"`;
   const pass = (verdict: string, ...matches: readonly string[]) =>
     matches.map((match) => `${match} ${verdict}`);
   const subnets = [ipv4?.address, ipv6?.address].filter((one) => one !== undefined).map(canonicalSubnet);

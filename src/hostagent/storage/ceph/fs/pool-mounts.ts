@@ -5,7 +5,8 @@ import { explainLogin } from '../ceph-login.ts';
 import { describeCephFuse, describeSnapshotFuse, locateInCephfs } from './ceph-fuse.ts';
 
 // Each pool is mounted twice. Tenants' files are changed only through `files`, where ".snap" is an ordinary name.
-const [filesMount, snapshotsMount] = ['files', 'snapshots'];
+const filesMount = 'files';
+const snapshotsMount = 'snapshots';
 
 const mountScript = `
 place=$1; shift
