@@ -198,7 +198,7 @@ const plugged = [
 for (const { title, network } of kinds) {
   console.log(`100 NICs: ${title}`);
   const few = await timeLaunch(network, 1);
-const all = await timeLaunch(network, nicsEach);
+  const all = await timeLaunch(network, nicsEach);
   plugged.push([title, ...[few, all, (all - few) / (owners * (nicsEach - 1))].map(formatFigure)]);
 }
 

@@ -57,7 +57,7 @@ const scenarios: readonly Scenario[] = [
 /** In seconds; of the CPU with all threads, the garbage collector's too. */
 async function time(work: () => Promise<void>): Promise<{ readonly cpu: number; readonly wall: number }> {
   const before = process.cpuUsage();
-const startedMs = performance.now();
+  const startedMs = performance.now();
   await work();
   const { user, system } = process.cpuUsage(before);
   return { cpu: (user + system) / 1e6, wall: (performance.now() - startedMs) / 1_000 };

@@ -46,7 +46,7 @@ const orderOf = (isEmulated: boolean): Order => ({
 
 try {
   const here = orderOf(false);
-const emulated = orderOf(true);
+  const emulated = orderOf(true);
   if (here.drivers.length > 0) await measureHere(here, keepFor(here));
   if (emulated.drivers.length > 0) await measureInGuest(emulated, keepFor(emulated));
 } finally {

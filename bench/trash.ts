@@ -68,10 +68,10 @@ for (const [driver, pool] of [
   ['btrfs', 'fast'],
 ] as const) {
   const empty = await measure(pool, 0);
-const large = await measure(pool, Number(flags.gigabytes));
+  const large = await measure(pool, Number(flags.gigabytes));
   for (const [at, step] of ['delete', 'trash restore', 'trash restore --overwrite'].entries()) {
-    const little = (empty[at]) ?? 0;
-const much = (large[at]) ?? 0;
+    const little = empty[at] ?? 0;
+    const much = large[at] ?? 0;
     rows.push([driver, `\`${step}\``, little.toFixed(2), much.toFixed(2), (much / little).toFixed(2)]);
     if (much > maxRatio * little) process.exitCode = 1;
   }

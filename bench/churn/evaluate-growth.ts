@@ -36,7 +36,7 @@ export function evaluateGrowth(members: readonly string[], stretches: readonly S
   const highest = (of: readonly Stretch[]): readonly MemberUse[] =>
     of.reduce<readonly MemberUse[]>((peaks, stretch) => raisePeaks(peaks, stretch.peaks), []);
   const first = highest(stretches.slice(0, half));
-const last = highest(stretches.slice(half));
+  const last = highest(stretches.slice(half));
   const compare = (what: Growth['what'], firstBytes = 0, lastBytes = 0) => ({
     what,
     firstBytes,

@@ -60,7 +60,7 @@ export async function measureKill(cluster: LargeCluster, shares: CpuShares, role
     time(() => Promise.all(members.map((member) => poll(`an answer of ${member.name}`, () => call(member)))));
 
   let writesMs = 0;
-let everyMemberMs = 0;
+  let everyMemberMs = 0;
   const costs = await measureCosts(survivors, shares, async () => {
     const goneMs = await time(async () => {
       assert((await sendSignal(daemon, 'SIGKILL')) && (await waitUntilGone(daemon, timeoutMs)));

@@ -44,7 +44,7 @@ export async function measureRefusals(member: BenchMember, root: string): Promis
     signal,
   );
   const repository = await server.create('bench');
-const place = { name: 'bench', namespace: 'bench' };
+  const place = { name: 'bench', namespace: 'bench' };
   await Promise.all([makeTenant(member.api, 'bench'), repository.commit({ 'a.yaml': buildConfigMap('a') })]);
   await member.api.create(gitRepositories, buildRepository(place, { url: repository.url }), signal);
   await syncNow(member.api, place);
@@ -102,7 +102,7 @@ function runCommand(program: string, words: readonly string[], file: string, kub
 
 async function readInDirectory(member: BenchMember, file: string): Promise<string> {
   const draft = path.join(member.directory, '.draft');
-const target = path.join(member.directory, 'input.yaml');
+  const target = path.join(member.directory, 'input.yaml');
   const waitFor = (message: RegExp): Promise<void> =>
     retry(
       async () => {

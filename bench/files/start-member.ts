@@ -23,9 +23,9 @@ export const programPath = (name: string): string => path.resolve('build/bin', n
 
 export async function startMember(root: string): Promise<BenchMember> {
   const dataDir = path.join(root, 'data');
-const directory = path.join(root, 'manifests');
+  const directory = path.join(root, 'manifests');
   const musterd = programPath('musterd');
-const address = `127.0.0.1:${await findFreePort()}`;
+  const address = `127.0.0.1:${await findFreePort()}`;
   await mkdir(directory);
   execFileSync(musterd, ['init', '--data-dir', dataDir, '--name', 'n1', '--address', address, '--no-run'], {
     stdio: 'ignore',

@@ -36,7 +36,7 @@ function drawRow({ what, ratios }: RatioRow, top: number): readonly string[] {
   const bars = ratios.flatMap((ratio, index) => {
     if (Number.isNaN(ratio)) return [];
     const from = xOf(0);
-const to = xOf(Math.log2(ratio));
+    const to = xOf(Math.log2(ratio));
     const place = `x="${Math.min(from, to)}" y="${top + 4 + index * (barHeight + 2)}"`;
     return `<rect class="c${index}" ${place} width="${round(Math.max(Math.abs(to - from), 1))}" height="${barHeight}"/>`;
   });

@@ -65,8 +65,8 @@ function sizeOf(cluster: TestCluster, member: string): number {
 /** The guest's own clock stops with it, so this looks at what its serial line brings to either host. */
 function watchCounter(cluster: TestCluster): Disposable & { takeLongestMs(): number } {
   let sizes = [0, 0];
-let heardMs = performance.now();
-let longestMs = 0;
+  let heardMs = performance.now();
+  let longestMs = 0;
   const timer = setInterval(() => {
     const now = ['n1', 'n2'].map((member) => sizeOf(cluster, member));
     longestMs = Math.max(longestMs, performance.now() - heardMs);
@@ -86,7 +86,7 @@ let longestMs = 0;
 async function moveTo(cluster: TestCluster, member: string): Promise<void> {
   await using api = cluster.openApi(1);
   const named = { namespace: 'default', name: 'vm' };
-const signal = AbortSignal.timeout(moveMs);
+  const signal = AbortSignal.timeout(moveMs);
   const {
     metadata: { resourceVersion = '' },
   } = await api.mergePatch(instances, named, { spec: { placement: { member } } }, {}, signal);

@@ -40,9 +40,9 @@ export function drawFigures(names: readonly string[], rows: readonly Row[]): str
 /** The page with this text between `<!-- NAME -->` and `<!-- end of NAME -->`. All else is written by hand, and stays. */
 export function replaceRegion(page: string, name: string, text: string): string {
   const opening = `<!-- ${name} -->`;
-const closing = `<!-- end of ${name} -->`;
+  const closing = `<!-- end of ${name} -->`;
   const from = page.indexOf(opening);
-const to = page.indexOf(closing);
+  const to = page.indexOf(closing);
   if (from < 0 || to < from) throw new Error(`the page needs "${opening}", and after it "${closing}"`);
   return `${page.slice(0, from)}${opening}\n\n${text}\n\n${page.slice(to)}`;
 }

@@ -53,7 +53,7 @@ async function bringCeph(
 ): Promise<Pick<GuestOrder, 'wire'> & { readonly tap: string }> {
   const checkout = claimCheckoutNumber();
   const network = describeNetwork({ checkout, subnet: 217 });
-const tap = `ms${checkout}-bench`;
+  const tap = `ms${checkout}-bench`;
   const monitor = `${network}.1`;
   const ip = async (line: string): Promise<void> => {
     await runCommand('ip', line.split(' '));

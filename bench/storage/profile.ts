@@ -15,7 +15,7 @@ const execSwitch = `${tracing}/events/sched/sched_process_exec/enable`;
 /** Prints the programs and writes that members with `--log-level debug` have logged during the work, each at its end. */
 export async function printLogged(logFiles: readonly string[], work: TimedWork): Promise<number> {
   const sizes = logFiles.map((file) => statSync(file).size);
-const startMs = Date.now();
+  const startMs = Date.now();
   const tookMs = await work();
   for (const [index, file] of logFiles.entries()) {
     const added = readFileSync(file).subarray(sizes[index]).toString();

@@ -53,7 +53,7 @@ async function repeat(
   work: (lane: number, api: ClusterApi) => Promise<unknown>,
 ): Promise<AsyncDisposable> {
   const api = cluster.openApi(1);
-const stop = new AbortController();
+  const stop = new AbortController();
   const running = Promise.all(
     lanes.slice(0, count).map(async (lane) => {
       while (!stop.signal.aborted) await work(lane, api);

@@ -72,12 +72,12 @@ const maxInFlight = 64;
 /** 400 pixels in each frame, while statuses change. The thread's own CPU time hardly minds a busy machine. */
 export async function measureScrolling(page: Page, target: TlsTarget, count: number) {
   const session = new Http2Session(target);
-const devTools = await page.context().newCDPSession(page);
+  const devTools = await page.context().newCDPSession(page);
   await devTools.send('Performance.enable', { timeDomain: 'threadTicks' });
   const read = async (name: string) =>
     (await devTools.send('Performance.getMetrics')).metrics.find((one) => one.name === name)?.value ?? NaN;
   const before = await read('TaskDuration');
-const startMs = performance.now();
+  const startMs = performance.now();
   let sent = 0;
   const writers = Array.from({ length: maxInFlight }, async () => {
     while (performance.now() < startMs + scrollMs) {

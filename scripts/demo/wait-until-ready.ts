@@ -12,7 +12,7 @@ import {
   type DemoTargets,
   type Obstacle,
 } from './demo-state.ts';
-import { createPatience } from './patience.ts';
+import { createStallDetector } from './stall-detector.ts';
 
 const readyTimeoutMs = 180_000;
 const lookAgainMs = 250;
@@ -66,7 +66,7 @@ export async function waitFor<T>(
   const signal = AbortSignal.any([deadline, interrupted]);
   const isOver = (): boolean => signal.aborted;
   const teller = createTeller(report);
-  const findHopeless = createPatience();
+  const findHopeless = createStallDetector();
   let reasons: readonly string[] = [];
   while (!isOver()) {
     try {

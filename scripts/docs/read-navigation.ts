@@ -8,7 +8,7 @@ export type Entry = Record<string, Entry[] | string> | string;
 export function readNavigation(index: string, listDirectory: (page: string) => readonly string[]): Entry[] {
   const tabs: Entry[] = [{ Home: 'index.md' }];
   let tab = tabs;
-let group = tabs;
+  let group = tabs;
   for (const [, marks, heading = '', title = '', page = ''] of index.matchAll(
     /^(#{2,3}) (.+)$|^- \[(.+?)\]\((.+?)\)/gm,
   )) {

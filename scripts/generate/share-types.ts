@@ -29,7 +29,7 @@ export function shareTypes(
     .flatMap((statement) => {
       if (!ts.isInterfaceDeclaration(statement)) return statement.getFullText();
       const name = statement.name.text;
-const shape = shapeOf(statement);
+      const shape = shapeOf(statement);
       const first = known.get(shape);
       if (first === undefined) known.set(shape, { name, fileName });
       else aliases.set(name, first);

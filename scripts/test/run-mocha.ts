@@ -117,7 +117,7 @@ export function chooseLimitMinutes(
 /** A runner that dies, says nothing or has no tests has failed, whatever it counted. */
 export function evaluate(code: number | null, counts: readonly string[] | null): Tally {
   const passed = Number(counts?.[1] ?? 0);
-const failed = Number(counts?.[2] ?? 0);
+  const failed = Number(counts?.[2] ?? 0);
   const isTrue = failed > 0 || (code === 0 && passed > 0);
   return { passed, failed: isTrue ? failed : 1 };
 }

@@ -31,7 +31,7 @@ export function keyOf(object: KubernetesObject): string {
 }
 
 /** Returns the key of the object called `name` in the given object's namespace. */
-export function keyBeside(
+export function keyInNamespaceOf(
   { metadata: { namespace = defaultNamespace } }: Pick<KubernetesObject, 'metadata'>,
   name: string,
 ): string {

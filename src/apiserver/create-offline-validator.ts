@@ -19,7 +19,7 @@ export function createOfflineValidator(
     const { schema } = kind;
     const { object: pruned, unknownFields } = schema.prune(given);
     const object = schema.applyDefaults(pruned);
-const stored = before && schema.applyDefaults(before);
+    const stored = before && schema.applyDefaults(before);
     const causes = [
       ...unknownFields.map((field) => fieldCause.forbidden(field, 'unknown field')),
       ...schema.validate(object, stored),

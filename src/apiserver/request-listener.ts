@@ -49,7 +49,7 @@ export function createRequestListener(
 
   const answer = async (exchange: Exchange, refusal: Error | undefined): Promise<void> => {
     const receivedMs = clock.now();
-const startMs = clock.monotonicMs();
+    const startMs = clock.monotonicMs();
     asUpgrade(exchange.response)?.once('taken', () => audit.recordStart(exchange, 101, receivedMs));
     const { code, answered } = await (refusal === undefined ? handle(exchange) : refuse(exchange, refusal));
     const ms = Math.round(clock.monotonicMs() - startMs);

@@ -9,7 +9,7 @@ import { selects } from '../api/label-selector.ts';
 import type { KubernetesObject } from '../api/meta.ts';
 import { defaultNamespace, instanceFinalizer, systemNamespace, volumeFinalizer } from '../api/names.ts';
 import { isDrillNamespace } from '../api/cluster/drill.ts';
-import { keyBeside, keyOf } from '../api/resource.ts';
+import { keyInNamespaceOf, keyOf } from '../api/resource.ts';
 import type { BackupItem, Subject } from './backup-index.ts';
 
 export type Wanted = Pick<BackupItem, 'type'> & Subject;
@@ -29,7 +29,7 @@ export type Selection = Pick<BackupScheduleSpec, 'namespaces' | 'selector'>;
  */
 export function listWanted(objects: Objects, selection: Selection = {}): readonly Wanted[] {
   const { instances, volumes, images } = select(objects, selection);
-  const used = new Set(instances.map((one) => keyBeside(one, one.spec.image ?? '')));
+  const used = new Set(instances.map((one) => keyInNamespaceOf(one, one.spec.image ?? '')));
   const isNowhereElse = (image: Image): boolean =>
     (image.spec.source.remote ?? image.spec.source.url) === undefined || used.has(keyOf(image));
   return [
@@ -62,11 +62,11 @@ function select(
   const profilesByKey = new Map(profiles.map((one) => [keyOf(one), one]));
   const attached = new Set(
     instances.flatMap((one) => {
-      const { devices } = expandPresent(one, (name) => profilesByKey.get(keyBeside(one, name)));
-      return [...devices.values()].map(({ disk }) => keyBeside(one, disk?.volume ?? ''));
+      const { devices } = expandPresent(one, (name) => profilesByKey.get(keyInNamespaceOf(one, name)));
+      return [...devices.values()].map(({ disk }) => keyInNamespaceOf(one, disk?.volume ?? ''));
     }),
   );
-  const used = new Set(instances.map((one) => keyBeside(one, one.spec.image ?? '')));
+  const used = new Set(instances.map((one) => keyInNamespaceOf(one, one.spec.image ?? '')));
   return {
     instances,
     volumes: all.volumes.filter((one) => matches(one) || attached.has(keyOf(one))),

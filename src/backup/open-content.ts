@@ -1,6 +1,6 @@
 import { images, members, snapshots } from '../api/generated/resources.ts';
 import type { Snapshot } from '../api/generated/snapshot.ts';
-import { isUnheard } from '../api/healing/is-unheard.ts';
+import { isMemberOffline } from '../api/healing/is-member-offline.ts';
 import { resourcePath } from '../api/resource.ts';
 import { metadataBytesHeader } from '../api/storage/snapshot-content.ts';
 import type { Clock } from '../base/clock.ts';
@@ -68,7 +68,7 @@ export async function reach(
   signal: AbortSignal,
 ): Promise<ApiEndpoint> {
   const endpoint = findEndpoint(name);
-  if (endpoint === undefined || isUnheard(await clusterApi.get(members, { name }, signal)))
+  if (endpoint === undefined || isMemberOffline(await clusterApi.get(members, { name }, signal)))
     throw new Error(`member ${name} is offline`);
   return endpoint;
 }

@@ -38,7 +38,7 @@ export async function openPlace(
     // The Secret is read once, because the three values are only valid together.
     const { need, find } = await readSecret(deps, credentialsSecretName, signal);
     const accessKeyId = need('accessKeyId');
-const secretAccessKey = need('secretAccessKey');
+    const secretAccessKey = need('secretAccessKey');
     return { accessKeyId, secretAccessKey, sessionToken: find('sessionToken'), region };
   };
   const backupStore = await openBackupStore(to, readAccess, resolved);

@@ -20,10 +20,10 @@ import { type LockOrder, type LockStatus, lockBackups, requireVersions } from '.
 import { openPlace, type PlaceDeps } from './open-place.ts';
 import { chooseFormat, planSchedule, reportRun, type FinishedRun } from './plan-schedule.ts';
 import { runBackup } from './run-backup.ts';
-import type { TakingDeps } from './take-backup.ts';
-import { whileMoving } from './while-moving.ts';
+import type { TakeBackupDeps } from './take-backup.ts';
+import { withIdleTimeout } from './idle-timeout.ts';
 
-export interface BackupDeps extends TakingDeps, Omit<PlaceDeps, 'clusterApi'> {
+export interface BackupDeps extends TakeBackupDeps, Omit<PlaceDeps, 'clusterApi'> {
   /** Selects the schedules that run here, by `spec.member`. The leader runs those without one. */
   readonly member: string | undefined;
   readonly clusterId: string;
@@ -148,7 +148,7 @@ async function tryLocking(
     const nowMs = await requireVersions(order.backupStore).requireObjectLock(signal);
     return lockBackups({ ...order, nowMs, report: (message) => notify(message).then(moved) }, signal);
   };
-  return whileMoving(clock, lock, parent).catch((error: unknown) => {
+  return withIdleTimeout(clock, lock, parent).catch((error: unknown) => {
     parent.throwIfAborted();
     return new Error(briefLine(describeError(error), 500));
   });

@@ -17,8 +17,8 @@ import { findRestic } from './restic/launch-restic.ts';
 import { isRepositoryName, Repository, type RepositoryPlace, type Work } from './restic/repository.ts';
 import { listExpired } from './retention.ts';
 import { listImageSnapshots, listSavedImages } from './shared-images.ts';
-import { takeBackup, type BackupOrder, type TakenBackup, type TakingDeps } from './take-backup.ts';
-import { whileMoving } from './while-moving.ts';
+import { takeBackup, type BackupOrder, type TakenBackup, type TakeBackupDeps } from './take-backup.ts';
+import { withIdleTimeout } from './idle-timeout.ts';
 
 export interface Run extends Pick<BackupOrder, 'report'> {
   readonly place: RepositoryPlace;
@@ -35,10 +35,10 @@ export interface Run extends Pick<BackupOrder, 'report'> {
 }
 
 /** Writes one backup, and then removes those that have expired. */
-export async function runBackup(deps: TakingDeps, run: Run, signal: AbortSignal): Promise<TakenBackup> {
+export async function runBackup(deps: TakeBackupDeps, run: Run, signal: AbortSignal): Promise<TakenBackup> {
   const { place, spec, report, warn } = run;
   const inTime = <T>(act: (work: Work) => Promise<T>): Promise<T> =>
-    whileMoving(deps.clock, (moved, until) => act({ signal: until, onProgress: moved }), signal);
+    withIdleTimeout(deps.clock, (moved, until) => act({ signal: until, onProgress: moved }), signal);
   const tidy = (act: (work: Work) => Promise<void>): Promise<void> =>
     inTime(act).catch((error: unknown) => {
       signal.throwIfAborted();

@@ -27,7 +27,7 @@ export async function* cutIntoParts(chunks: Chunks, limits = s3Limits): AsyncGen
   const { smallBytes, largeBytes, maxParts } = limits;
   let buffer = Buffer.allocUnsafe(smallBytes);
   let filled = 0;
-let count = 0;
+  let count = 0;
   for await (const chunk of chunks) {
     for (let offset = 0; offset < chunk.length;) {
       if (filled === largeBytes && count + 1 === maxParts)

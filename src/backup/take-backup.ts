@@ -21,9 +21,9 @@ import { groupSubjects, type Group, alternateNamespaces } from './capture/group-
 import { isDiskAlreadyDeleted, listWanted, type Selection, type Wanted } from './list-wanted.ts';
 import type { ContentDeps } from './open-content.ts';
 import { getSubject } from './subject-access.ts';
-import { whileMoving } from './while-moving.ts';
+import { withIdleTimeout } from './idle-timeout.ts';
 
-export interface TakingDeps extends ContentDeps {
+export interface TakeBackupDeps extends ContentDeps {
   readonly packStore: (signal: AbortSignal) => Promise<Chunks>;
   /** Restores the store into a temporary database, to verify it. Throws if that fails. */
   readonly tryStore: (archive: Buffer) => Promise<void>;
@@ -48,7 +48,7 @@ const reportEveryMs = 3_000;
 
 /** Saves the store and each disk. A disk or image that fails is listed as missing in the index; other failures reject. */
 export async function takeBackup(
-  deps: TakingDeps,
+  deps: TakeBackupDeps,
   order: BackupOrder,
   signal: AbortSignal,
 ): Promise<BackupIndex> {
@@ -56,7 +56,7 @@ export async function takeBackup(
   const atStart = listWanted(await listObjects(deps, signal), selection);
   // The objects are listed before and after packing the store, to cover every disk that it mentions. The store is packed
   // before any disk is captured, so that it excludes this backup's temporary Snapshots.
-  const archive = await whileMoving(
+  const archive = await withIdleTimeout(
     deps.clock,
     async (_, until) => buffer(await deps.packStore(until)),
     signal,
@@ -71,7 +71,7 @@ export async function takeBackup(
   const until = AbortSignal.any([signal, failed.signal]);
   const progress: Progress = { atStart, total: wanted.length, items: [], missing: [] };
   const images = alternateNamespaces(wanted.filter(({ kind }) => kind === 'Image').map((one) => [one]));
-  const savingStore = whileMoving(
+  const savingStore = withIdleTimeout(
     deps.clock,
     (moved, still) =>
       Promise.all([writer.saveStore(archive, { signal: still, onProgress: moved }), deps.tryStore(archive)]),
@@ -104,7 +104,7 @@ interface Progress {
 }
 
 async function saveGroups(
-  deps: TakingDeps,
+  deps: TakeBackupDeps,
   order: BackupOrder,
   {
     groups,
@@ -133,7 +133,7 @@ async function saveGroups(
   }
 }
 
-async function listObjects({ clusterApi }: TakingDeps, signal: AbortSignal) {
+async function listObjects({ clusterApi }: TakeBackupDeps, signal: AbortSignal) {
   return {
     instances: (await clusterApi.list(instances, {}, signal)).items,
     volumes: (await clusterApi.list(storageVolumes, {}, signal)).items,
@@ -148,7 +148,7 @@ interface Captured {
 }
 
 async function capture(
-  deps: TakingDeps,
+  deps: TakeBackupDeps,
   group: Group,
   schedule: string,
   signal: AbortSignal,
@@ -173,7 +173,7 @@ async function capture(
 }
 
 async function save(
-  { clock }: TakingDeps,
+  { clock }: TakeBackupDeps,
   { writer, report }: BackupOrder,
   {
     one,
@@ -188,7 +188,7 @@ async function save(
   let amount: Amount = { doneBytes: 0 };
   const show = (): void =>
     void report(`${doing}, ${describe(amount)}`).catch((error: unknown) => cancelled.abort(error));
-  const saved = await whileMoving(
+  const saved = await withIdleTimeout(
     clock,
     (moved, until) =>
       writer.saveItem(one, captured?.snapshot, {
@@ -211,7 +211,7 @@ interface Lack {
 
 /** Returns why the backup lacks the instance, volume or image, or undefined if that was deleted since the backup began. */
 async function explainLack(
-  { clusterApi }: TakingDeps,
+  { clusterApi }: TakeBackupDeps,
   { one, failure, atStart }: Lack,
   signal: AbortSignal,
 ): Promise<string | undefined> {
@@ -223,7 +223,7 @@ async function explainLack(
 }
 
 async function removeSnapshots(
-  { clusterApi }: TakingDeps,
+  { clusterApi }: TakeBackupDeps,
   schedule: string,
   signal: AbortSignal,
 ): Promise<void> {

@@ -17,8 +17,8 @@ const maxDepth = 32;
  */
 export function findJsonExcess(text: string): string | undefined {
   let values = 0;
-let depth = 0;
-let isInString = false;
+  let depth = 0;
+  let isInString = false;
   for (let at = 0; at < text.length; at += 1) {
     const sign = text[at];
     if (sign === '"') isInString = !isInString;

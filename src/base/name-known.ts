@@ -1,11 +1,11 @@
 /** Lists the valid words in place of an unknown one, and names the one that was probably meant. */
 export function nameKnown(word: string, known: readonly string[]): string {
-  const meant = findMeant(word, known);
+  const meant = findClosestWord(word, known);
   return `${meant === undefined ? 'available:' : `did you mean ${meant}? Available:`} ${known.join(', ')}`;
 }
 
 /** Returns the nearest known word, or undefined if none is near. Case, dashes and underscores do not count. */
-export function findMeant(word: string, known: readonly string[]): string | undefined {
+export function findClosestWord(word: string, known: readonly string[]): string | undefined {
   const typed = simplify(word);
   const allowed = Math.min(3, Math.max(1, Math.floor(typed.length / 4)));
   const [nearest] = known

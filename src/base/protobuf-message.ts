@@ -49,7 +49,7 @@ function varint(value: number): Uint8Array {
 
 function decode(schema: Schema, bytes: Uint8Array): Record<string, unknown> {
   const reader = new ProtobufReader(bytes);
-const fields = Object.entries(schema);
+  const fields = Object.entries(schema);
   const single: Record<string, unknown> = {};
   const lists: Record<string, unknown[]> = {};
   while (!reader.isAtEnd) {

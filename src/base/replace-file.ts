@@ -10,7 +10,7 @@ import { syncNames } from './sync-to-disk.ts';
 export async function replaceFile(
   file: string,
   content: string,
-  mode: number,
+  mode = 0o600,
   draft = `${file}.new`,
 ): Promise<void> {
   await rm(draft, { force: true });

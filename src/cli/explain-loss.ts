@@ -1,11 +1,8 @@
-import { findInconsistency } from '../api/capture/consistency.ts';
-import { identityOf } from '../api/identity.ts';
+import { mapBackupTimes } from '../api/cluster/backup-times.ts';
 import { systemClock } from '../base/clock.ts';
 import { ignoreReasons } from '../api/api-error.ts';
-import { sortNewestFirst } from '../api/cluster/restore-point.ts';
 import type { MaintenanceReviewSpec, MaintenanceReviewStatus } from '../api/generated/maintenance-review.ts';
 import { members, restorePoints, instances as instanceResource } from '../api/generated/resources.ts';
-import { keyBeside, keyOf } from '../api/resource.ts';
 import { formatTable } from '../base/format-table.ts';
 import { nameKnown } from '../base/name-known.ts';
 import { UsageError } from '../base/usage-error.ts';
@@ -18,7 +15,7 @@ interface LossFlags {
   readonly output: 'json' | 'table' | 'yaml';
 }
 
-type Fate = NonNullable<MaintenanceReviewStatus['instances']>[number] & {
+type PredictedOutcome = NonNullable<MaintenanceReviewStatus['instances']>[number] & {
   /** For an instance that is down: the time of its newest backup, if it has one. */
   readonly backedUpAt?: string | undefined;
 };
@@ -27,7 +24,7 @@ interface LossReport extends NonNullable<MaintenanceReviewStatus['loss']> {
   readonly failureDomain?: string | undefined;
   readonly keepsQuorum: boolean;
   readonly quorumProblem?: string | undefined;
-  readonly instances: readonly Fate[];
+  readonly instances: readonly PredictedOutcome[];
   /** The number of affected instances beyond the limit of a review. */
   readonly notListed: number;
 }
@@ -136,7 +133,7 @@ const disks = {
 };
 
 function describeFate(
-  { action, backedUpAt, copiedAt = '', disk = 'Image', message = '', to = '' }: Fate,
+  { action, backedUpAt, copiedAt = '', disk = 'Image', message = '', to = '' }: PredictedOutcome,
   nowMs: number,
 ): readonly string[] {
   const ageOf = (time: string): string => {

@@ -31,7 +31,7 @@ export async function showStatus(
   const timeoutMs = parseTimeoutMs(timeout);
   const set = await readSet(connection, word);
   let summary = summarizeRollout(set);
-let shown = '';
+  let shown = '';
   const hasEnded = (seen: typeof summary): true | undefined => {
     summary = seen;
     if (output === 'table' && seen.message !== shown) console.log(plainLines((shown = seen.message)));

@@ -9,7 +9,7 @@ import { expandSpec } from '../api/instance/expand-spec.ts';
 import { createListCommand } from './shared/list-command.ts';
 import { formatObject, type Column } from './shared/output.ts';
 import { UsageError } from '../base/usage-error.ts';
-import { waitUntilMade } from './shared/wait-until-ready.ts';
+import { waitUntilCreated } from './shared/wait-until-ready.ts';
 import { readKeyValues } from '../lxd/words/key-values.ts';
 import { readPoolSettings } from '../lxd/pool-settings.ts';
 import { readInput, type InputFlags } from './shared/forms/read-input.ts';
@@ -88,7 +88,7 @@ export async function createPool(
   const created = await given.write(() =>
     createObject(connection, storagePools, name, { metadata: given.metadata, spec }),
   );
-  await waitUntilMade(connection, storagePools, created, `muster storage delete ${name}`);
+  await waitUntilCreated(connection, storagePools, created, `muster storage delete ${name}`);
   console.error(`Storage pool ${name} is ready on all online members`);
 }
 

@@ -2,7 +2,7 @@ import { ignoreReasons } from '../api/api-error.ts';
 import type { Instance } from '../api/generated/instance.ts';
 import { instances, members, trashItems } from '../api/generated/resources.ts';
 import type { TrashItem } from '../api/generated/trash-item.ts';
-import { isUnheard } from '../api/healing/is-unheard.ts';
+import { isMemberOffline } from '../api/healing/is-member-offline.ts';
 import { straysOf, type Stray } from '../api/healing/strays.ts';
 import { discardAnnotation, restoreAnnotation } from '../api/names.ts';
 import { formatKey, type ObjectName } from '../api/resource.ts';
@@ -147,7 +147,7 @@ async function discard(connection: ClusterConnection, { id, member }: FoundStray
   const outcome = await watchUntil(connection, members, { name: member }, async (seen) => {
     const holder = seen ?? (await getMember(clusterApi, member, signal));
     if (straysOf(holder).every((stray) => stray.id !== id)) return `${id} removed from ${member}`;
-    return isUnheard(holder) ? `${member} is offline: it removes ${id} when it is back` : undefined;
+    return isMemberOffline(holder) ? `${member} is offline: it removes ${id} when it is back` : undefined;
   });
   console.error(outcome);
 }

@@ -22,7 +22,7 @@ export async function waitForCondition<T extends KubernetesObject>(
   const holds = ({ type: change, object }: Change<T>): boolean => {
     if (change === 'DELETED') throw apiError('NotFound', `${title} was deleted before ${type} was ${status}`);
     const condition = findCurrent(object, type);
-const stalled = findCurrent(object, 'Stalled');
+    const stalled = findCurrent(object, 'Stalled');
     if (condition?.status === status) return true;
     if (type === 'Ready' && status === 'True' && stalled?.status === 'True')
       throw apiError('Conflict', `${title} is stalled: ${stalled.message}`);

@@ -1,6 +1,6 @@
 import { instances as resource } from '../api/generated/resources.ts';
-import { keyBeside } from '../api/resource.ts';
-import { endLapsedClaims, mayLapse } from '../reconcilers/instance/end-claim.ts';
+import { keyInNamespaceOf } from '../api/resource.ts';
+import { endExpiredClaims, mayClaimExpire } from '../reconcilers/instance/end-claim.ts';
 import { ownKeys } from '../runtime/key-stream.ts';
 import { commitDraft } from './commit-draft.ts';
 import type { Controller, ControllerTools } from './controller.ts';
@@ -17,7 +17,8 @@ export function createClaimController(
   const { clusterApi, clock } = tools;
   const keys = ownKeys(
     instances,
-    ({ before, after }) => after !== undefined && mayLapse(after) && !(before && mayLapse(before)),
+    ({ before, after }) =>
+      after !== undefined && mayClaimExpire(after) && !(before && mayClaimExpire(before)),
   );
   return createKeyedController(tools, {
     name: 'claims',
@@ -25,10 +26,10 @@ export function createClaimController(
     keys,
     async handle(key, signal) {
       const stored = instances.get(key);
-      if (stored === undefined || !mayLapse(stored)) return undefined;
-      const status = endLapsedClaims(stored, {
+      if (stored === undefined || !mayClaimExpire(stored)) return undefined;
+      const status = endExpiredClaims(stored, {
         listRestores: () => backupRestores.list(),
-        getOperation: (operation) => operations.get(keyBeside(stored, operation)),
+        getOperation: (operation) => operations.get(keyInNamespaceOf(stored, operation)),
         nowMs: () => clock.now(),
       });
       await commitDraft(clusterApi, { resource, stored, draft: { ...stored, status } }, signal);

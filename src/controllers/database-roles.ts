@@ -1,7 +1,7 @@
 import { memberSettings } from '../api/defaults.ts';
 import type { Member } from '../api/generated/member.ts';
 import type { Clock } from '../base/clock.ts';
-import { inStep } from '../base/in-step.ts';
+import { alignTimer } from '../base/align-timer.ts';
 import { isDeleting } from '../reconcilers/finalizers.ts';
 import { isOnline } from '../reconcilers/member/availability.ts';
 import type { RoleHolder } from '../reconcilers/member/role-view.ts';
@@ -42,7 +42,7 @@ export function createRoleController(
     const change = nextRoleChange(holders, world.settings());
     if (change.kind === 'none') {
       database.departures.release(leaving);
-      return { recheckMs: inStep(clock, lookEveryMs) };
+      return { recheckMs: alignTimer(clock, lookEveryMs) };
     }
     try {
       await apply(change, signal);

@@ -6,7 +6,7 @@ import { networkPorts as resource, networks as networkResource } from '../api/ge
 import { expandInstance } from '../api/instance/expand-instance.ts';
 import { defaultNamespace } from '../api/names.ts';
 import { admitsNamespace, spansMembers } from '../api/network/network.ts';
-import { keyBeside, keyOf } from '../api/resource.ts';
+import { keyInNamespaceOf, keyOf } from '../api/resource.ts';
 import { hasLeftItsAddresses, listDesiredPorts } from '../reconcilers/network/desired-ports.ts';
 import type { ClusterWriter } from '../runtime/cluster-api.ts';
 import type { InformerChange } from '../runtime/informer.ts';
@@ -15,7 +15,7 @@ import { isOtherSpec } from '../runtime/what-changed.ts';
 import { commitDraft } from './commit-draft.ts';
 import type { Controller, ControllerTools } from './controller.ts';
 import { createKeyedController } from './keyed-controller.ts';
-import { isBeside, isReferenceChange, onChange } from './views/wakers.ts';
+import { isInSameNamespace, isReferenceChange, onChange } from './views/wakers.ts';
 import type { World } from './views/world.ts';
 
 type PortWriter = Pick<ClusterWriter, 'create' | 'delete' | 'mergePatch'>;
@@ -33,9 +33,9 @@ export function createInstancePortsController(
     ownKeys(instances, concernsPorts),
     relatedKeys(networkPorts, (change) => {
       const port = change.after ?? change.before;
-      return port !== undefined && isOtherSpec(change) ? [keyBeside(port, port.spec.instance)] : [];
+      return port !== undefined && isOtherSpec(change) ? [keyInNamespaceOf(port, port.spec.instance)] : [];
     }),
-    onChange(profiles, instances, clock, { when: isOtherSpec, concerns: isBeside }),
+    onChange(profiles, instances, clock, { when: isOtherSpec, concerns: isInSameNamespace }),
     relatedKeys(networks, (change) =>
       isOtherSpec(change) && [change.before, change.after].some((one) => one && spansMembers(one))
         ? [
@@ -44,7 +44,7 @@ export function createInstancePortsController(
             ...networkPorts
               .list()
               .flatMap((port) =>
-                port.spec.network === change.key ? keyBeside(port, port.spec.instance) : [],
+                port.spec.network === change.key ? keyInNamespaceOf(port, port.spec.instance) : [],
               ),
           ]
         : [],
@@ -109,7 +109,7 @@ function outlastsProfile(port: NetworkPort, instance: Instance | undefined, { in
   const { member, network: name, routes, unfiltered } = port.spec;
   const network = informers.networks.get(name);
   return (
-    expandInstance(instance, (profile) => informers.profiles.get(keyBeside(port, profile))).kind ===
+    expandInstance(instance, (profile) => informers.profiles.get(keyInNamespaceOf(port, profile))).kind ===
       'missing' &&
     isOwner(instance, port) &&
     member === instance.status?.member &&

@@ -10,7 +10,7 @@ import {
 import { findOwningSet } from '../api/instance/instance-set.ts';
 import { instanceSetLabel } from '../api/instance/set-marks.ts';
 import type { KubernetesObject } from '../api/meta.ts';
-import { keyBeside, keyOf, type Resource } from '../api/resource.ts';
+import { keyInNamespaceOf, keyOf, type Resource } from '../api/resource.ts';
 import { replicas, type ReplicasDeps } from '../reconcilers/instanceset/replicas.ts';
 import { rolloutSnapshotLabel } from '../api/capture/build-capture.ts';
 import type { Write } from '../reconcilers/instanceset/rollout-step.ts';
@@ -46,11 +46,13 @@ export function createInstanceSetController(
         uid === set.metadata.uid && generation === set.metadata.generation && deletionTimestamp === undefined
       );
     },
-    hasInstance: (name) => informers.instances.get(keyBeside(set, name)) !== undefined,
-    hasVolume: (name) => informers.storageVolumes.get(keyBeside(set, name)) !== undefined,
+    hasInstance: (name) => informers.instances.get(keyInNamespaceOf(set, name)) !== undefined,
+    hasVolume: (name) => informers.storageVolumes.get(keyInNamespaceOf(set, name)) !== undefined,
     listSnapshots: (name) =>
-      indexes.snapshotsBySource.of(keyBeside(set, name)).filter(({ spec }) => spec.of.kind === 'Instance'),
-    getOperation: (name) => informers.operations.get(keyBeside(set, name)),
+      indexes.snapshotsBySource
+        .of(keyInNamespaceOf(set, name))
+        .filter(({ spec }) => spec.of.kind === 'Instance'),
+    getOperation: (name) => informers.operations.get(keyInNamespaceOf(set, name)),
     nowMs: () => clock.now(),
     coldStartedMs,
     // These errors mean that the cache is stale. The missing change requeues the key when it arrives.
@@ -97,7 +99,7 @@ export function createInstanceSetController(
 
 function keyInLabel(object: KubernetesObject, label: string): string | undefined {
   const name = object.metadata.labels?.[label];
-  return name && keyBeside(object, name);
+  return name && keyInNamespaceOf(object, name);
 }
 
 function send(

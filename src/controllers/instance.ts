@@ -7,7 +7,7 @@ import { findRootDisk } from '../api/instance/root-disk.ts';
 import { isRenamedFrom } from '../api/placement/is-renamed-from.ts';
 import type { KubernetesObject } from '../api/meta.ts';
 import { clusterName } from '../api/names.ts';
-import { formatKey, keyBeside, keyOf, parseKey } from '../api/resource.ts';
+import { formatKey, keyInNamespaceOf, keyOf, parseKey } from '../api/resource.ts';
 import type { Clock } from '../base/clock.ts';
 import { isBeingCreated } from '../reconcilers/created-on-members.ts';
 import { isDeleting } from '../reconcilers/finalizers.ts';
@@ -31,7 +31,7 @@ import { createController, type Controller, type ControllerTools } from './contr
 import { listCarriedVolumes } from './views/carried-volumes.ts';
 import { onCapacity } from './views/on-capacity.ts';
 import { findSharedPool, listSharedVolumes } from './views/shared-storage.ts';
-import { isBeside, onAvailability, onChange, onUnblocked, quietMs } from './views/wakers.ts';
+import { isInSameNamespace, onAvailability, onChange, onUnblocked, quietMs } from './views/wakers.ts';
 import type { World } from './views/world.ts';
 import { expandInstance } from '../api/instance/expand-instance.ts';
 import { formatHeldAddress } from '../api/instance/is-address-refused.ts';
@@ -82,13 +82,13 @@ export function createInstanceController(world: World, tools: ControllerTools): 
           // A placed instance is not affected by the image's spread to more members.
           concerns: (instance, change) =>
             (isUnsettled(instance) || isOtherSpec(change)) &&
-            change.key === keyBeside(instance, instance.spec.image ?? ''),
+            change.key === keyInNamespaceOf(instance, instance.spec.image ?? ''),
         }),
-        onChange(profiles, instances, clock, { when: isOtherSpec, concerns: isBeside }),
+        onChange(profiles, instances, clock, { when: isOtherSpec, concerns: isInSameNamespace }),
         onChange(informers.acls, instances, clock, {
           when: ({ before, after }) => before === undefined || after === undefined,
           concerns: (instance, change) =>
-            isBeside(instance, change) &&
+            isInSameNamespace(instance, change) &&
             [...world.references.devicesOf(instance).values()].some(({ nic }) =>
               nic?.acls?.includes(parseKey(change.key).name),
             ),
@@ -177,12 +177,12 @@ export function buildInstanceDeps(instance: Instance, world: World, clock: Clock
       const pool = findRootDisk(references.devicesOf(one))?.pool;
       return findPoolChange(one, pool, findSharedPool(informers, pool) !== undefined);
     },
-    getVolume: (name) => informers.storageVolumes.get(keyBeside(instance, name)),
+    getVolume: (name) => informers.storageVolumes.get(keyInNamespaceOf(instance, name)),
     getMember: (name) => informers.members.get(name),
-    getInstance: (name) => informers.instances.get(keyBeside(instance, name)),
+    getInstance: (name) => informers.instances.get(keyInNamespaceOf(instance, name)),
     nowMs: () => clock.now(),
     hasMember: (name) => informers.members.get(name) !== undefined,
-    memberOfSnapshot: (name) => informers.snapshots.get(keyBeside(instance, name))?.status?.member,
+    memberOfSnapshot: (name) => informers.snapshots.get(keyInNamespaceOf(instance, name))?.status?.member,
     findPlace: world.findPlace,
     findUnfinished: (one) => findUnfinished(one, world, clock.now()),
     findStray: (one) => world.ledger.findStray(one),

@@ -6,7 +6,7 @@ import { networkACLs, networkAddressSets, networkForwards } from '../api/generat
 import { isServing } from '../api/instance/is-ready.ts';
 import { clusterName } from '../api/names.ts';
 import { addressesOfPort, spansMembers } from '../api/network/network.ts';
-import { keyBeside, keyOf } from '../api/resource.ts';
+import { keyInNamespaceOf, keyOf } from '../api/resource.ts';
 import { canonicalIp } from '../base/net/canonical-ip.ts';
 import { acceptance, type AcceptanceDeps } from '../reconcilers/policy/acceptance.ts';
 import { aclReady, addressSetReady } from '../reconcilers/policy/completeness.ts';
@@ -15,7 +15,7 @@ import { bothSides, differsIn, isOtherSpec } from '../runtime/what-changed.ts';
 import { withoutPort } from '../base/net/without-port.ts';
 import { createController, type Controller, type ControllerTools } from './controller.ts';
 import type { ControllerInformers } from './informers.ts';
-import { isBeside, onChange } from './views/wakers.ts';
+import { isInSameNamespace, onChange } from './views/wakers.ts';
 import type { World } from './views/world.ts';
 import type { Member } from '../api/generated/member.ts';
 import type { Network } from '../api/generated/network.ts';
@@ -38,7 +38,7 @@ export function createPolicyControllers(world: World, tools: ControllerTools): r
         resource: networkACLs,
         informer: acls,
         statusSteps: [aclReady],
-        depsFor: (acl) => ({ getAddressSet: (name: string) => addressSets.get(keyBeside(acl, name)) }),
+        depsFor: (acl) => ({ getAddressSet: (name: string) => addressSets.get(keyInNamespaceOf(acl, name)) }),
         alsoOn: [
           onChange(addressSets, acls, clock, {
             when: isOtherSpec,
@@ -72,19 +72,19 @@ export function createPolicyControllers(world: World, tools: ControllerTools): r
           onChange(instances, forwards, clock, {
             when: isOtherTarget,
             concerns: (forward, change) =>
-              isBeside(forward, change) &&
+              isInSameNamespace(forward, change) &&
               bothSides(change).some(({ metadata }) => mayTarget(forward, metadata.name, metadata.labels)),
           }),
           onChange(networkPorts, forwards, clock, {
             concerns: (forward, change) =>
-              isBeside(forward, change) &&
+              isInSameNamespace(forward, change) &&
               bothSides(change).some(
                 (port) =>
                   port.spec.network === forward.spec.network &&
                   mayTarget(
                     forward,
                     port.spec.instance,
-                    instances.get(keyBeside(port, port.spec.instance))?.metadata.labels,
+                    instances.get(keyInNamespaceOf(port, port.spec.instance))?.metadata.labels,
                   ),
               ),
           }),

@@ -1,7 +1,7 @@
 import { isTrue } from '../api/conditions.ts';
 import type { NetworkPort } from '../api/generated/network-port.ts';
 import { networkPorts as resource } from '../api/generated/resources.ts';
-import { keyBeside } from '../api/resource.ts';
+import { keyInNamespaceOf } from '../api/resource.ts';
 import { portAllocation, type PortAllocationDeps } from '../reconcilers/network/port-allocation.ts';
 import { isOtherSpec } from '../runtime/what-changed.ts';
 import { createController, type Controller, type ControllerTools } from './controller.ts';
@@ -27,7 +27,7 @@ export function createNetworkPortController(
         getNetwork: (name) => networks.get(name),
         listNetworks: () => networks.list(),
         listSeenAddresses: () =>
-          (instances.get(keyBeside(port, port.spec.instance))?.status?.addresses ?? []).map(
+          (instances.get(keyInNamespaceOf(port, port.spec.instance))?.status?.addresses ?? []).map(
             ({ address }) => address,
           ),
       }),

@@ -3,7 +3,7 @@ import type { Instance } from '../api/generated/instance.ts';
 import { instances as resource, snapshots } from '../api/generated/resources.ts';
 import { markIdentity } from '../api/identity.ts';
 import { defaultNamespace } from '../api/names.ts';
-import { keyBeside } from '../api/resource.ts';
+import { keyInNamespaceOf } from '../api/resource.ts';
 import { findSource } from '../api/storage/snapshot-source.ts';
 import { planRename, renameSnapshot } from '../reconcilers/instance/rename.ts';
 import type { ClusterApi } from '../runtime/cluster-api.ts';
@@ -49,7 +49,7 @@ export function createRenameController(
   const keys = mergeKeys(
     ownKeys(instances, ({ after }) => (after?.spec.renamedFrom ?? after?.status?.renamedTo) !== undefined),
     relatedKeys(instances, ({ before }) =>
-      before?.spec.renamedFrom === undefined ? [] : [keyBeside(before, before.spec.renamedFrom)],
+      before?.spec.renamedFrom === undefined ? [] : [keyInNamespaceOf(before, before.spec.renamedFrom)],
     ),
   );
   return createKeyedController(tools, {
@@ -64,11 +64,11 @@ export function createRenameController(
         status: { renamedTo, imageDigest } = {},
       } = stored;
       if (renamedTo !== undefined)
-        await advance(stored, instances.get(keyBeside(stored, renamedTo.name)), signal);
+        await advance(stored, instances.get(keyInNamespaceOf(stored, renamedTo.name)), signal);
       const former =
         renamedFrom === undefined || imageDigest !== undefined
           ? undefined
-          : instances.get(keyBeside(stored, renamedFrom));
+          : instances.get(keyInNamespaceOf(stored, renamedFrom));
       if (former === undefined) return undefined;
       if (former.status?.renamedTo === undefined) await advance(former, stored, signal);
       // Polled, because the instance with the former name has no reference to the new one that waits for it.

@@ -2,7 +2,7 @@ import { restrictions as resource } from '../api/generated/resources.ts';
 import type { Restriction } from '../api/generated/restriction.ts';
 import type { KubernetesObject } from '../api/meta.ts';
 import { defaultNamespace, restrictionName } from '../api/names.ts';
-import { formatKey, keyBeside, parseKey } from '../api/resource.ts';
+import { formatKey, keyInNamespaceOf, parseKey } from '../api/resource.ts';
 import { compliance, type ComplianceDeps } from '../reconcilers/restriction/compliance.ts';
 import type { Informer, InformerChange } from '../runtime/informer.ts';
 import { relatedKeys, type KeyStream } from '../runtime/key-stream.ts';
@@ -39,7 +39,7 @@ export function createRestrictionController(
           .flatMap((informer): readonly KubernetesObject[] => informer.list())
           .filter(({ metadata }) => metadata.namespace === namespace),
       ],
-      getProfile: (name) => profiles.get(keyBeside(restriction, name)),
+      getProfile: (name) => profiles.get(keyInNamespaceOf(restriction, name)),
       getMember: (name) => members.get(name),
     };
   };

@@ -2,7 +2,7 @@ import { isApiError } from '../api/api-error.ts';
 import { ScheduleError } from '../api/formats/schedule.ts';
 import type { Instance } from '../api/generated/instance.ts';
 import { snapshots as resource } from '../api/generated/resources.ts';
-import { isUnheard } from '../api/healing/is-unheard.ts';
+import { isMemberOffline } from '../api/healing/is-member-offline.ts';
 import { keyOf } from '../api/resource.ts';
 import { latestNow } from '../base/clock.ts';
 import { isDeleting } from '../reconcilers/finalizers.ts';
@@ -70,7 +70,7 @@ export function createSnapshotScheduleController(
         return undefined;
       }
       // Skip an offline member: the Snapshots would pile up, and all have the same content when it returns.
-      if (isUnheard(members.get(source.status?.member ?? ''))) return undefined;
+      if (isMemberOffline(members.get(source.status?.member ?? ''))) return undefined;
       try {
         const dueMs = findDue(source, latestNow(clock));
         if (dueMs === undefined || dueMs === taken.get(key)) return undefined;

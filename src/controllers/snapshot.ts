@@ -4,7 +4,7 @@ import { snapshots as resource } from '../api/generated/resources.ts';
 import type { Snapshot } from '../api/generated/snapshot.ts';
 import type { StorageVolume } from '../api/generated/storage-volume.ts';
 import { findClaim, isMoveClaim } from '../api/instance/claim.ts';
-import { formatKey, keyOf, keyBeside } from '../api/resource.ts';
+import { formatKey, keyOf, keyInNamespaceOf } from '../api/resource.ts';
 import { earliestNow } from '../base/clock.ts';
 import { abandoned } from '../reconcilers/snapshot/abandoned.ts';
 import { expiry } from '../reconcilers/snapshot/expiry.ts';
@@ -35,7 +35,7 @@ export function createSnapshotController(
       const instance = instances.get(formatKey({ namespace, name }));
       if (instance?.status?.imageDigest === undefined || isMoveClaim(findClaim(instance))) return undefined;
       return listWritableVolumes(references.devicesOf(instance)).filter((attached) => {
-        const volume = storageVolumes.get(keyBeside(instance, attached));
+        const volume = storageVolumes.get(keyInNamespaceOf(instance, attached));
         return (
           isWritable(volume) &&
           volume?.status?.path !== undefined &&

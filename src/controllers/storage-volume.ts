@@ -8,7 +8,7 @@ import { isWrittenOff } from '../api/healing/outage.ts';
 import { isCreatedOn } from '../api/is-created-on.ts';
 import { clusterName } from '../api/names.ts';
 import { cannotMoveReason, isOnOrBoundFor } from '../api/placement/move.ts';
-import { formatKey, keyBeside, keyOf } from '../api/resource.ts';
+import { formatKey, keyInNamespaceOf, keyOf } from '../api/resource.ts';
 import { inUse, protection, type InUseDeps } from '../reconcilers/in-use.ts';
 import type { MaintenanceDeps } from '../reconcilers/maintenance/plan.ts';
 import { planStranded } from '../reconcilers/maintenance/stranded.ts';
@@ -22,11 +22,11 @@ import { sharing, type SharingDeps } from '../reconcilers/storagevolume/sharing.
 import { relatedKeys, periodicKeys } from '../runtime/key-stream.ts';
 import { isNewsToUsers, isOtherSpec } from '../runtime/what-changed.ts';
 import { createController, type Controller, type ControllerTools } from './controller.ts';
-import { listNamesakes } from './views/carried-volumes.ts';
+import { listSameNamedVolumes } from './views/carried-volumes.ts';
 import { viewMaintenance } from './views/maintenance-view.ts';
 import { findAllowedGroups } from './views/place-finder.ts';
 import { findSharedPool } from './views/shared-storage.ts';
-import { isBeside, onAvailability, onChange, onReference, onUnblocked } from './views/wakers.ts';
+import { isInSameNamespace, onAvailability, onChange, onReference, onUnblocked } from './views/wakers.ts';
 import type { World } from './views/world.ts';
 import type { MovingDeps } from '../reconcilers/storagevolume/moving.ts';
 
@@ -52,8 +52,8 @@ export function createStorageVolumeController(world: World, tools: ControllerToo
     pool: informers.storagePools.get(spec.pool),
     sharedPool: findSharedPool(informers, spec.pool),
     findNamesake: (member) =>
-      listNamesakes({ metadata, spec }, informers).find((other) => isOnOrBoundFor(other, member))?.metadata
-        .name,
+      listSameNamedVolumes({ metadata, spec }, informers).find((other) => isOnOrBoundFor(other, member))
+        ?.metadata.name,
     findRefuge: () => findRefuge(world, maintenance, formatKey(metadata)),
     memberOfSnapshot: (name) =>
       snapshots.get(formatKey({ namespace: metadata.namespace ?? 'default', name }))?.status?.member,
@@ -113,7 +113,7 @@ export function createStorageVolumeController(world: World, tools: ControllerToo
         onUnblocked(informers.restrictions, storageVolumes, clock, { when: isOtherSpec, waits: isArriving }),
         onUnblocked(informers.members, storageVolumes, clock, { when: isOtherSpec, waits: isArriving }),
         onReference(world, resource, clock),
-        onChange(profiles, storageVolumes, clock, { when: isOtherSpec, concerns: isBeside }),
+        onChange(profiles, storageVolumes, clock, { when: isOtherSpec, concerns: isInSameNamespace }),
         onChange(snapshots, storageVolumes, clock, {
           when: ({ before, after }) => before?.status?.member !== after?.status?.member,
           concerns: ({ spec, status }) => spec.from !== undefined && status?.member === undefined,
@@ -173,5 +173,5 @@ function cannotMove({ status }: StorageVolume): boolean {
 }
 
 function listCarriedKeys(instance: Instance | undefined): readonly string[] {
-  return instance?.status?.move?.volumes?.map(({ name }) => keyBeside(instance, name)) ?? [];
+  return instance?.status?.move?.volumes?.map(({ name }) => keyInNamespaceOf(instance, name)) ?? [];
 }

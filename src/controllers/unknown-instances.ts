@@ -1,6 +1,6 @@
 import type { Instance } from '../api/generated/instance.ts';
 import { instances as resource } from '../api/generated/resources.ts';
-import { isUnheard } from '../api/healing/is-unheard.ts';
+import { isMemberOffline } from '../api/healing/is-member-offline.ts';
 import type { Draft } from '../reconcilers/draft.ts';
 import { looksKnown, reportUnknown } from '../reconcilers/instance/unknown.ts';
 import { mergeKeys, ownKeys, relatedKeys } from '../runtime/key-stream.ts';
@@ -11,7 +11,7 @@ import type { World } from './views/world.ts';
 
 /**
  * Marks the state of an offline member's instances as unknown. Their host reverts that when the member is online again: see
- * `isUnheard`.
+ * `isMemberOffline`.
  */
 export function createUnknownInstancesController(
   { informers: { instances, members }, ledger }: World,
@@ -22,7 +22,7 @@ export function createUnknownInstancesController(
   const keys = mergeKeys(
     ownKeys(instances, ({ after }) => after !== undefined && isDue(after)),
     relatedKeys(members, ({ key, before, after }) =>
-      isUnheard(after) && !isUnheard(before) ? ledger.keysOn(key) : [],
+      isMemberOffline(after) && !isMemberOffline(before) ? ledger.keysOn(key) : [],
     ),
   );
   return createKeyedController(tools, {

@@ -73,7 +73,7 @@ function readAlias(builder: Builder, name: string, offset: number, depth: number
 
 function readAnchored(builder: Builder, event: ValueEvent, name: string, depth: number): YamlNode {
   const charsBefore = builder.budget.chars;
-const deepestBefore = builder.deepest;
+  const deepestBefore = builder.deepest;
   builder.anchors.set(name, undefined);
   builder.deepest = depth;
   const node = readValue(builder, event, depth);
@@ -113,7 +113,7 @@ function pairUp(builder: Builder, children: readonly YamlNode[]): Map<string, En
   const ownLines = new Map<string, number>();
   for (let index = 0; index < children.length; index += 2) {
     const key = children[index];
-const value = children[index + 1];
+    const value = children[index + 1];
     if (key === undefined || value === undefined) break;
     if (key.kind !== 'scalar')
       throw new DocumentError(key, 'a key must be text; quote a value that begins with "{" or "["');

@@ -1,10 +1,10 @@
 import { noBreakSpaceProblem } from '../base/find-no-break-space.ts';
-import { findMeant } from '../base/name-known.ts';
+import { findClosestWord } from '../base/name-known.ts';
 import { briefLine } from '../base/plain-line.ts';
 
 /** `path` names the mapping that holds the key, and is empty at the top level. */
 export function describeUnknownKey(key: string, path: string, known: readonly string[]): string {
-  const meant = findMeant(key, known);
+  const meant = findClosestWord(key, known);
   const listed = known.length === 0 ? 'it takes no keys' : `valid keys: ${known.toSorted().join(', ')}`;
   const guess = meant === undefined ? listed : `did you mean "${meant}"?`;
   const hint = key.includes('\u00a0') ? noBreakSpaceProblem : guess;

@@ -60,7 +60,7 @@ export async function* exportArchive(
     const exported = [];
     for (const one of taken) {
       const name = shortNameOf(one);
-const { expiresAt, description, settings } = one.spec;
+      const { expiresAt, description, settings } = one.spec;
       const { disk } = yield* exportDisk(client, one, snapshotEntry(name), spoolDirectory);
       exported.push({
         name,

@@ -71,8 +71,8 @@ async function spoolWhileItFits(
   directory: string,
 ) {
   let spool = file;
-let sizeBytes = 0;
-let checkedBytes = 0;
+  let sizeBytes = 0;
+  let checkedBytes = 0;
   for await (const chunk of content) {
     sizeBytes += chunk.length;
     if (spool !== undefined && sizeBytes > checkedBytes) {
@@ -91,7 +91,7 @@ let checkedBytes = 0;
 /** Extends gzipped content to that size with an empty gzip member, whose comment takes up the difference (RFC 1952). */
 async function* padGzip(content: AsyncIterable<Buffer>, sizeBytes: number): AsyncGenerator<Buffer> {
   const head = Buffer.from('1f8b0810000000000003', 'hex');
-const tail = Buffer.from('0003000000000000000000', 'hex');
+  const tail = Buffer.from('0003000000000000000000', 'hex');
   let leftBytes = sizeBytes - head.length - tail.length;
   for await (const chunk of content) {
     leftBytes -= chunk.length;

@@ -23,7 +23,7 @@ export async function* exportVolumes(
   const parts = new Map<StorageVolume, Snapshot>();
   for (const { name, snapshot: partName } of listVolumeParts(snapshot)) {
     const volume = await read(client, storageVolumes, name);
-const part = await read(client, snapshots, partName);
+    const part = await read(client, snapshots, partName);
     if (volume === undefined || part === undefined)
       throw apiError('Conflict', `the snapshot of volume ${name} was deleted`);
     parts.set(volume, await waitUntil(client, snapshots, part, isReady));

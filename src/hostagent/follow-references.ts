@@ -4,7 +4,7 @@ import type { Instance, InstanceDevice } from '../api/generated/instance.ts';
 import { expandInstance } from '../api/instance/expand-instance.ts';
 import type { KubernetesObject, ObjectMeta } from '../api/meta.ts';
 import { isTakenFrom } from '../api/placement/move.ts';
-import { keyBeside, keyOf } from '../api/resource.ts';
+import { keyInNamespaceOf, keyOf } from '../api/resource.ts';
 import type { Informer, InformerChange } from '../runtime/informer.ts';
 import { mergeKeys, relatedKeys, type KeyStream } from '../runtime/key-stream.ts';
 import { bothSides, isNewsToUsers, isOtherSpec } from '../runtime/what-changed.ts';
@@ -91,7 +91,7 @@ export function followNics({ instances, networks, profiles }: AgentInformers, { 
 
 /** Returns undefined while a profile is missing, because that profile could define any device. */
 function listDevices(instance: Instance, profiles: AgentInformers['profiles']): InstanceDevice[] | undefined {
-  const expansion = expandInstance(instance, (name) => profiles.get(keyBeside(instance, name)));
+  const expansion = expandInstance(instance, (name) => profiles.get(keyInNamespaceOf(instance, name)));
   return expansion.kind === 'expanded' ? [...expansion.instance.devices.values()] : undefined;
 }
 

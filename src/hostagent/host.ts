@@ -7,7 +7,7 @@ import { readHostSettings } from '../base/host-checks/read-host-settings.ts';
 import { CephHost } from './ceph/ceph-host.ts';
 import type { CommandRunner } from './exec/command.ts';
 import { createSessionRunner } from './exec/session-runner.ts';
-import { removeDrafts } from './exec/write-file-atomic.ts';
+import { removeDrafts } from './exec/remove-drafts.ts';
 import { createHostPaths, type HostPaths } from './host-paths.ts';
 import { makePlaces, type HostPlaces } from './host-places.ts';
 import { createCompressor, type Compress } from './image/compress.ts';

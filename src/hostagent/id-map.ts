@@ -8,9 +8,9 @@ export interface IdMap {
 }
 
 // An ordinary distribution uses IDs up to 65534 (the user `nobody`).
-export const fewestIds = 65_536;
+export const minIdCount = 65_536;
 /** The maximum of `security.idmap.size`. */
-export const maxIds = 256 * fewestIds;
+export const maxIds = 256 * minIdCount;
 
 /**
  * Returns the range that both files assign to root. Users and groups get the same map, so that one number
@@ -22,10 +22,10 @@ export function parseIdMap(subuid: string, subgid: string): IdMap {
   const both = users.find((user) => groups.some((group) => group.base === user.base));
   const group = groups.find(({ base }) => base === both?.base);
   const count = Math.min(both?.count ?? 0, group?.count ?? 0);
-  if (both === undefined || count < fewestIds) {
+  if (both === undefined || count < minIdCount) {
     throw new HostError(
       'NotSupported',
-      `finding IDs for unprivileged containers: root needs the same range of at least ${fewestIds} IDs ` +
+      `finding IDs for unprivileged containers: root needs the same range of at least ${minIdCount} IDs ` +
         'in /etc/subuid and /etc/subgid; add the line "root:1000000:1000000000" to both',
     );
   }
@@ -39,15 +39,15 @@ export function parseIdMap(subuid: string, subgid: string): IdMap {
  * start, so that large maps find consecutive slices there.
  */
 export function chooseIds(all: IdMap, seed: string, taken: ReadonlySet<number>): IdMap {
-  const parts = Math.floor(all.count / fewestIds) - 1;
+  const parts = Math.floor(all.count / minIdCount) - 1;
   if (parts < 1) return all;
   const lower = Math.max(1, Math.floor(parts / 2));
   const start = createHash('sha256').update(seed).digest().readUInt32BE();
   const baseOf = (index: number): number =>
-    all.base + (1 + (index < lower ? (start + index) % lower : index)) * fewestIds;
+    all.base + (1 + (index < lower ? (start + index) % lower : index)) * minIdCount;
   const tries = Math.min(parts, taken.size + 1);
   const free = Array.from({ length: tries }, (_, index) => baseOf(index)).find((base) => !taken.has(base));
-  return { base: free ?? baseOf(0), count: fewestIds };
+  return { base: free ?? baseOf(0), count: minIdCount };
 }
 
 /**
@@ -55,13 +55,13 @@ export function chooseIds(all: IdMap, seed: string, taken: ReadonlySet<number>):
  * large maps cannot take so many that two ordinary containers have to share a slice.
  */
 export function chooseManyIds(all: IdMap, count: number, taken: ReadonlySet<number>): IdMap {
-  const wanted = roundIdCount(count) / fewestIds;
-  const parts = Math.floor(all.count / fewestIds);
+  const wanted = roundIdCount(count) / minIdCount;
+  const parts = Math.floor(all.count / minIdCount);
   let free = 0;
   for (let part = parts - 1; part >= parts / 2; part--) {
-    const base = all.base + part * fewestIds;
+    const base = all.base + part * minIdCount;
     free = taken.has(base) ? 0 : free + 1;
-    if (free === wanted) return { base, count: wanted * fewestIds };
+    if (free === wanted) return { base, count: wanted * minIdCount };
   }
   throw new HostError(
     'NotSupported',
@@ -70,26 +70,26 @@ export function chooseManyIds(all: IdMap, count: number, taken: ReadonlySet<numb
 }
 
 /** Rounds a container's ID count up to whole slices. */
-export function roundIdCount(count = fewestIds): number {
-  return Math.max(1, Math.ceil(count / fewestIds)) * fewestIds;
+export function roundIdCount(count = minIdCount): number {
+  return Math.max(1, Math.ceil(count / minIdCount)) * minIdCount;
 }
 
 /** Returns the group owner for a volume's directory: the first ID of its last slice, which encodes the volume's ID count. */
 export function groupOfIds({ base, count }: IdMap): number {
-  return count > maxIds ? base : base + (Math.floor(count / fewestIds) - 1) * fewestIds;
+  return count > maxIds ? base : base + (Math.floor(count / minIdCount) - 1) * minIdCount;
 }
 
 /** The inverse of `groupOfIds`. */
 export function countIds(owner: number, group: number): number {
-  const count = group - owner + fewestIds;
-  return count > fewestIds && count <= maxIds && count % fewestIds === 0 ? count : fewestIds;
+  const count = group - owner + minIdCount;
+  return count > minIdCount && count <= maxIds && count % minIdCount === 0 ? count : minIdCount;
 }
 
 /** Returns the ID map of a volume whose directory has this owner: `count` IDs from the start of the owner's slice. */
-export function idsOfOwner(all: IdMap, owner: number, count = fewestIds): IdMap {
-  const part = Math.floor((owner - all.base) / fewestIds);
-  const isPart = part > 0 && part * fewestIds + count <= all.count;
-  return isPart ? { base: all.base + part * fewestIds, count } : all;
+export function idsOfOwner(all: IdMap, owner: number, count = minIdCount): IdMap {
+  const part = Math.floor((owner - all.base) / minIdCount);
+  const isPart = part > 0 && part * minIdCount + count <= all.count;
+  return isPart ? { base: all.base + part * minIdCount, count } : all;
 }
 
 function parseRanges(text: string): readonly IdMap[] {

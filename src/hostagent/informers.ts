@@ -22,9 +22,9 @@ import {
 import type { Member } from '../api/generated/member.ts';
 import type { KubernetesObject } from '../api/meta.ts';
 import { listDiscards } from '../api/healing/strays.ts';
-import { isUnheard } from '../api/healing/is-unheard.ts';
+import { isMemberOffline } from '../api/healing/is-member-offline.ts';
 import { readReplicaState } from '../api/link/replica.ts';
-import { formatKey, keyOf, type Resource, keyBeside } from '../api/resource.ts';
+import { formatKey, keyOf, type Resource, keyInNamespaceOf } from '../api/resource.ts';
 import type { InformerOptions } from '../runtime/create-informer.ts';
 import type { Informer, InformerChange } from '../runtime/informer.ts';
 import { mergeKeys, ownKeys, relatedKeys, type KeyStream } from '../runtime/key-stream.ts';
@@ -99,7 +99,7 @@ export function followRelations(informers: AgentInformers, { clock, memberName }
               .map(keyOf),
       ),
       relatedKeys(ports, ({ before, after: port = before }) =>
-        port?.spec.member === memberName ? [keyBeside(port, port.spec.instance)] : [],
+        port?.spec.member === memberName ? [keyInNamespaceOf(port, port.spec.instance)] : [],
       ),
       ownKeys(arriving, ({ after }) => after?.status?.member !== memberName),
       ownKeys(leaving, ({ after }) => after?.status?.member !== memberName),
@@ -115,7 +115,7 @@ export function followRelations(informers: AgentInformers, { clock, memberName }
       ),
       // Requeues all instances when the member is no longer considered unreachable, because its status reports count again.
       relatedKeys(members, ({ before, after }) =>
-        isUnheard(before) && !isUnheard(after) ? instances.list().map(keyOf) : [],
+        isMemberOffline(before) && !isMemberOffline(after) ? instances.list().map(keyOf) : [],
       ),
     ),
     // A volume that is created from a snapshot, or restored to one, may be waiting for it.

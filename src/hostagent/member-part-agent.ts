@@ -18,7 +18,7 @@ export interface MemberPart {
   observedGeneration?: number | undefined;
 }
 
-export interface Parted<Part> extends Reconcilable {
+export interface WithMemberParts<Part> extends Reconcilable {
   status?: (NonNullable<Reconcilable['status']> & { members?: Part[] | undefined }) | undefined;
 }
 
@@ -28,7 +28,7 @@ interface Recorded {
 }
 
 /** The differences between pools and networks, which every member creates locally. */
-export interface PartKind<T extends Parted<Part>, Part extends MemberPart, Rec extends Recorded> {
+export interface PartKind<T extends WithMemberParts<Part>, Part extends MemberPart, Rec extends Recorded> {
   readonly resource: Resource<T>;
   readonly informer: Informer<T>;
   readonly records: RecordStore<Rec>;
@@ -47,14 +47,15 @@ const unavailableRecheckMs = 5_000;
 // The retry window after a conflict. It spreads out the members that write their entries themselves, as during an election.
 const crowdedMs = 1_000;
 
-export function createMemberPartAgent<T extends Parted<Part>, Part extends MemberPart, Rec extends Recorded>(
-  tools: AgentTools,
-  kind: PartKind<T, Part, Rec>,
-): Reconcile {
+export function createMemberPartAgent<
+  T extends WithMemberParts<Part>,
+  Part extends MemberPart,
+  Rec extends Recorded,
+>(tools: AgentTools, kind: PartKind<T, Part, Rec>): Reconcile {
   return new MemberPartAgent(tools, kind).reconcile;
 }
 
-class MemberPartAgent<T extends Parted<Part>, Part extends MemberPart, Rec extends Recorded> {
+class MemberPartAgent<T extends WithMemberParts<Part>, Part extends MemberPart, Rec extends Recorded> {
   readonly #tools: AgentTools;
   readonly #kind: PartKind<T, Part, Rec>;
 
@@ -187,15 +188,15 @@ function unreadable({ kind, metadata: { name } }: Reconcilable, cause: unknown):
  * not, and they change often in a large cluster.
  */
 export function concernsPartOf(memberName: string) {
-  return differsIn((object: Parted<{ readonly name: string }>) => whatMatters(object, memberName));
+  return differsIn((object: WithMemberParts<{ readonly name: string }>) => whatMatters(object, memberName));
 }
 
 /** Returns a filter for the changes that concern this member's instances, of which there may be a thousand. */
 export function concernsInstancesOn(memberName: string) {
-  return differsIn((object: Parted<{ readonly name: string }>) => whatServes(object, memberName));
+  return differsIn((object: WithMemberParts<{ readonly name: string }>) => whatServes(object, memberName));
 }
 
-function whatMatters(object: Parted<{ readonly name: string }>, memberName: string) {
+function whatMatters(object: WithMemberParts<{ readonly name: string }>, memberName: string) {
   const { metadata, status } = object;
   return {
     ...whatServes(object, memberName),
@@ -208,7 +209,10 @@ function whatMatters(object: Parted<{ readonly name: string }>, memberName: stri
 }
 
 /** Omits the other members' parts and the conditions that summarize them. The generation covers changes of the spec. */
-function whatServes({ metadata, status = {} }: Parted<{ readonly name: string }>, memberName: string) {
+function whatServes(
+  { metadata, status = {} }: WithMemberParts<{ readonly name: string }>,
+  memberName: string,
+) {
   const { members = [], conditions: _conditions, ...own } = status;
   const { uid, generation } = metadata;
   return { uid, generation, own, part: members.find(({ name }) => name === memberName) };

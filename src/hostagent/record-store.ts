@@ -1,11 +1,10 @@
 import { mkdirSync } from 'node:fs';
 import { readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { syncNames } from '../base/sync-to-disk.ts';
+import { replaceFile } from '../base/replace-file.ts';
 import { systemCodeOf } from '../base/system-code-of.ts';
 import { hostErrorFrom } from './exec/host-error.ts';
 import { listDirectory } from './exec/list-directory.ts';
-import { writeFileAtomic } from './exec/write-file-atomic.ts';
 
 /** What this host has created, by name, so that it can be found after the API has lost it. */
 export interface RecordStore<T> {
@@ -34,9 +33,7 @@ export function createRecordStore<T extends object>(directory: string): RecordSt
       return names.filter((name) => name.endsWith(suffix)).map((name) => name.slice(0, -suffix.length));
     },
     async put(name, record) {
-      await writeFileAtomic(pathOf(name), JSON.stringify(record));
-      // After a power failure, a disk in another file system must not exist without its record.
-      await syncNames(directory);
+      await replaceFile(pathOf(name), JSON.stringify(record));
     },
     async remove(name) {
       await rm(pathOf(name), { force: true });

@@ -19,7 +19,7 @@ export async function replyWithList<T extends object>(
 ): Promise<Reply> {
   const filter = query.get('filter') ?? '';
   const passes = parseFilter(filter);
-const pace = createPacer(clock);
+  const pace = createPacer(clock);
   const chosen = [];
   for (const view of views) {
     if (passes(filter === '' ? view : (JSON.parse(formatJson(view)) as T))) chosen.push(view);

@@ -61,7 +61,7 @@ export function readPoolSettings(settings: Readonly<Record<string, string>>): ob
         `a storage pool has no setting "${key}"; ${nameKnown(key, [...Object.keys(poolKeys), 'source', 'user.*'])}`,
       );
     const patch = {};
-const value = rule.read(given);
+    const value = rule.read(given);
     if (value === undefined) throw new UsageError(`${key} must be ${rule.expects}, not "${given}"`);
     setByPath(patch, rule.path, value);
     return patch;

@@ -48,7 +48,7 @@ export function checkOneLogin(stored: ClusterProxy, { proxy, secret }: ProxyChan
     ['https', 'http'],
   ] as const) {
     const url = proxy[changed];
-const other = kept in proxy ? undefined : stored[kept];
+    const other = kept in proxy ? undefined : stored[kept];
     if (typeof url === 'string' && other !== undefined && url !== other)
       throw new UsageError(
         `core.proxy_${kept} names another proxy, and both would get the same user and password; set both keys in one command`,

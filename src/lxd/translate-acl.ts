@@ -9,7 +9,7 @@ import { describe } from './translate-config.ts';
 /** Never allows more traffic than the original: an untranslatable allow rule is omitted, and a blocking rule is widened. */
 export function translateAcl(acl: LxdAcl, user: Values = {}): Translation<NetworkACLSpec> {
   const ingress = translateSide(acl, 'ingress', user);
-const egress = translateSide(acl, 'egress', user);
+  const egress = translateSide(acl, 'egress', user);
   return {
     spec: { ...describe(acl), ingress: ingress.spec, egress: egress.spec },
     left: [...ingress.left, ...egress.left],

@@ -1,5 +1,5 @@
 import { isJsonObject, valueAt } from '../base/json-object.ts';
-import { findMeant, nameKnown } from '../base/name-known.ts';
+import { findClosestWord, nameKnown } from '../base/name-known.ts';
 import { KeyError } from './key-error.ts';
 import { findRule, inKeyOrder, readKey, setByPath, type KeyTable } from './key-tables.ts';
 import type { Described, Translation, Values } from './lxd-objects.ts';
@@ -73,10 +73,10 @@ export function replaceConfig<Spec extends object>(
     .flatMap(([, { path, or }]) => [path, or?.path ?? path]);
   for (const path of paths) if (path[0] !== 'config') setByPath(cleared, path, null);
   const entries = Object.entries(config).filter(([key]) => !isState(key));
-  const needless = entries.filter((entry) => isNeedless(rules, entry));
+  const needless = entries.filter((entry) => isRedundantSetting(rules, entry));
   for (const [key, value] of needless) note(`${key}=${value} has no effect in Muster, and is left out`);
   // As in LXD, an empty value is the same as no key.
-  const given = entries.filter((entry) => !isNeedless(rules, entry) && entry[1] !== '');
+  const given = entries.filter((entry) => !isRedundantSetting(rules, entry) && entry[1] !== '');
   for (const text of describeUnused(rules, config)) note(text);
   return patchSpec(patchSpec(spec, cleared), patchConfig(rules, given));
 }
@@ -86,7 +86,7 @@ function describeUnused({ keys, free }: ConfigRules, config: Values): readonly s
   return Object.entries(config).flatMap(([key, value]) => {
     const isKnown = findRule(keys, key) !== undefined;
     if (value === '' && !isKnown && !isState(key) && free?.test(key) !== true) {
-      const meant = findMeant(key, Object.keys(keys));
+      const meant = findClosestWord(key, Object.keys(keys));
       return [
         `the unknown key "${key}" is empty, and is left out${meant === undefined ? '' : `; did you mean ${meant}?`}`,
       ];
@@ -102,7 +102,7 @@ export function translateConfig(config: Values, rules: ConfigRules): Translation
   const spec = {};
   const left = [];
   for (const [key, text] of inKeyOrder(Object.entries(config))) {
-    if (text === '' || isState(key) || isNeedless(rules, [key, text])) continue;
+    if (text === '' || isState(key) || isRedundantSetting(rules, [key, text])) continue;
     try {
       const { path, value } = readSetting(rules, [key, text]);
       setByPath(spec, path, value);
@@ -119,7 +119,10 @@ export function isState(key: string): boolean {
   return key === keptKey || /^(volatile|image)\./.test(key);
 }
 
-export function isNeedless({ needless }: ConfigRules, [key, value]: readonly [string, string]): boolean {
+export function isRedundantSetting(
+  { needless }: ConfigRules,
+  [key, value]: readonly [string, string],
+): boolean {
   return value !== '' && needless?.test(`${key}=${value}`) === true;
 }
 

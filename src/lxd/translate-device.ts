@@ -127,7 +127,7 @@ export function formatDevice(
 /** Returns `after` with the fields of `before` that LXD has no key for. */
 export function keepMusterFields(before: InstanceDevice | undefined, after: InstanceDevice): InstanceDevice {
   const part = partOf(after.type);
-const known = Object.values(fieldsOf.get(after.type) ?? {});
+  const known = Object.values(fieldsOf.get(after.type) ?? {});
   const own = Object.entries(asObject(valueAt(before, [part]))).filter(([field]) => !known.includes(field));
   if (before?.type !== after.type || own.length === 0) return after;
   return { ...after, [part]: { ...Object.fromEntries(own), ...asObject(valueAt(after, [part])) } };

@@ -1,6 +1,6 @@
 import type { InstanceDevice } from '../api/generated/instance.ts';
 import { translateDevice } from './translate-device.ts';
-import { findMeant } from '../base/name-known.ts';
+import { findClosestWord } from '../base/name-known.ts';
 import { UsageError } from '../base/usage-error.ts';
 import { atKey, KeyError } from './key-error.ts';
 import { flag } from './key-tables.ts';
@@ -42,7 +42,9 @@ export function readDevice(device: Values, naming: Naming, where: string): Insta
   const said = withoutNeedless(device);
   const { type = '', network, nictype, parent } = said;
   if (type === '') {
-    const typo = Object.keys(said).find((key) => key !== 'type' && findMeant(key, ['type']) !== undefined);
+    const typo = Object.keys(said).find(
+      (key) => key !== 'type' && findClosestWord(key, ['type']) !== undefined,
+    );
     if (typo === undefined) throw new KeyError([], `${where}: type is missing`);
     throw new KeyError([typo], `${where}: unknown key "${typo}"; did you mean "type"?`);
   }

@@ -4,7 +4,7 @@ import type { KubernetesObject } from '../api/meta.ts';
 import { defaultNamespace } from '../api/names.ts';
 import type { Resource } from '../api/resource.ts';
 import { isJsonObject } from '../base/json-object.ts';
-import { findMeant } from '../base/name-known.ts';
+import { findClosestWord } from '../base/name-known.ts';
 import type { ClusterReader } from '../runtime/cluster-api.ts';
 import type { ObjectRef } from './object-ref.ts';
 
@@ -66,7 +66,7 @@ function createKinds(resources: readonly AnyResource[]): Kinds {
       return { ...object, metadata: resource.namespaced ? { ...metadata, namespace } : metadata };
     },
     suggest({ apiVersion, kind }) {
-      const meant = findMeant(
+      const meant = findClosestWord(
         kind,
         resources.map((one) => one.kind),
       );

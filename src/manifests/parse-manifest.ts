@@ -1,6 +1,6 @@
 import { extname } from 'node:path';
 import type { KubernetesObject } from '../api/meta.ts';
-import { findMeant } from '../base/name-known.ts';
+import { findClosestWord } from '../base/name-known.ts';
 import type { DecodedText } from '../documents/decode-text.ts';
 import { DocumentError, type Diagnostic } from '../documents/document-error.ts';
 import type { ExpansionBudget } from '../documents/limits.ts';
@@ -78,8 +78,8 @@ export function readObjects(
   isAsKubectl = false,
 ): ParsedFile {
   const readings = nodes.map((node) => {
-    const apiVersion = (textOf(childOf(node, 'apiVersion'))) ?? '';
-const kind = (textOf(childOf(node, 'kind'))) ?? '';
+    const apiVersion = textOf(childOf(node, 'apiVersion')) ?? '';
+    const kind = textOf(childOf(node, 'kind')) ?? '';
     // A status is left over from "kubectl get -o yaml", and is not applied.
     const entries = new Map([...node.entries].filter(([key]) => key !== 'status'));
     const reading = toJson({ ...node, entries }, findSchema({ apiVersion, kind }));
@@ -161,7 +161,7 @@ function requireText(node: MappingNode, key: string, path: string): string {
 function findMisspelt(node: MappingNode, wanted: string, path: string): DocumentError | undefined {
   const entry = node.entries
     .values()
-    .find(({ key }) => key.text !== wanted && findMeant(key.text, [wanted]) !== undefined);
+    .find(({ key }) => key.text !== wanted && findClosestWord(key.text, [wanted]) !== undefined);
   return entry && new DocumentError(entry.key, describeUnknownKey(entry.key.text, path, [wanted]));
 }
 

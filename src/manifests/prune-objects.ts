@@ -12,7 +12,7 @@ export interface PruneDeps {
   readonly kinds: Kinds;
   /** The prefix of the file name in its objects' annotation. */
   readonly source: string;
-  readonly isSpared?: (live: KubernetesObject) => boolean;
+  readonly isExemptFromPruning?: (live: KubernetesObject) => boolean;
   /** Called just before each deletion, which it can veto. */
   readonly mayDelete?: ((live: KubernetesObject) => Promise<boolean>) | undefined;
 }
@@ -53,7 +53,7 @@ export function sourceOf(object: KubernetesObject | undefined): string | undefin
 }
 
 async function pruneOne(
-  { clusterApi, kinds, source, isSpared, mayDelete }: PruneDeps,
+  { clusterApi, kinds, source, isExemptFromPruning, mayDelete }: PruneDeps,
   ref: ObjectRef,
   signal: AbortSignal,
 ): Promise<'deleted' | 'remaining' | undefined> {
@@ -63,7 +63,7 @@ async function pruneOne(
   const live = await clusterApi.get(resource, ref, signal);
   // The object is not pruned if another source or a user has taken it over.
   if (live === undefined || sourceOf(live) !== source) return undefined;
-  if (isSpared?.(live) === true || (await mayDelete?.(live)) === false) return 'remaining';
+  if (isExemptFromPruning?.(live) === true || (await mayDelete?.(live)) === false) return 'remaining';
   const { uid } = live.metadata;
   await clusterApi.delete(resource, ref, uid === undefined ? {} : { uid }, signal);
   return 'deleted';

@@ -6,7 +6,7 @@ import { formatDiagnostic, type Diagnostic } from '../documents/document-error.t
 import { backoffMs, isAborted, pause, type Random } from '../runtime/backoff.ts';
 import type { ClusterApi } from '../runtime/cluster-api.ts';
 import type { EventRecorder } from '../runtime/record-event.ts';
-import { inStep } from '../base/in-step.ts';
+import { alignTimer } from '../base/align-timer.ts';
 import type { Logger } from '../base/logger.ts';
 import { forgetChanged } from './applied-objects.ts';
 import { inventoryName } from './inventory.ts';
@@ -60,7 +60,7 @@ export async function reconcileManifests(
     try {
       const isRecheck = clock.monotonicMs() >= recheckAtMs;
       const result = await sync({ isRecheck }, signal);
-      if (isRecheck) recheckAtMs = clock.monotonicMs() + inStep(clock, recheckMs);
+      if (isRecheck) recheckAtMs = clock.monotonicMs() + alignTimer(clock, recheckMs);
       report(result);
       await deps.publish?.(result, signal);
       return result.problems.length === 0;

@@ -157,7 +157,7 @@ export function parseDirectory(
   return files.map((file) => {
     if ('problem' in file) return file;
     const known = cache.get(file);
-const before = budget.chars;
+    const before = budget.chars;
     if (known?.schemas === schemas && known.chars <= before) {
       budget.chars -= known.chars;
       return known.result;

@@ -88,7 +88,7 @@ function buildCopy(
 function buildImageSpec(original: Image, { spec: before, status }: Partial<Image>): Image['spec'] {
   const { type, description } = original.spec;
   const former = before?.source.member;
-const holders = holdersOf(original);
+  const holders = holdersOf(original);
   const member = status?.digest !== undefined || holders.includes(former ?? '') ? former : holders[0];
   const digest = original.status?.digest;
   return { source: { file: 'shared', member }, digest, type, description };

@@ -37,7 +37,7 @@ export function planVolumeCopies(facts: Facts): Step | undefined {
   for (const part of parts.filter(({ name }) => devices.values().some(({ disk }) => disk?.volume === name))) {
     const name = nameVolumeCopy(to?.name ?? '', part.name);
     const original = find(part.name);
-const copy = find(name);
+    const copy = find(name);
     if (copy !== undefined) {
       if (!listCreatedVolumes(facts).includes(copy))
         return fail('AlreadyExists', `volume "${name}" already exists; choose another name for the copy`);

@@ -51,7 +51,7 @@ export function isBeingCreated(
     metadata,
     status,
   }: { readonly metadata: Pick<ObjectMeta, 'creationTimestamp'> } & Partial<{
-    readonly status: Parted['status'] | undefined;
+    readonly status: WithMemberParts['status'] | undefined;
   }>,
   listOnlineMembers: () => readonly string[],
   nowMs: number,
@@ -66,13 +66,13 @@ export interface ReadyDeps {
   readonly listOnlineMembers: () => readonly string[];
 }
 
-interface Parted {
+interface WithMemberParts {
   readonly metadata: Pick<ObjectMeta, 'generation'>;
   readonly status: { readonly members?: readonly MemberPart[] | undefined };
 }
 
 /** `Ready` of a pool or a network. */
-export const ready: Step<Parted, ReadyDeps> = {
+export const ready: Step<WithMemberParts, ReadyDeps> = {
   condition: 'Ready',
   run: ({ metadata, status }, { listOnlineMembers }) =>
     createdOnMembers(status.members ?? [], listOnlineMembers(), metadata.generation),

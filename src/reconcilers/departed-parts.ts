@@ -4,7 +4,7 @@ export interface DepartedPartsDeps {
   readonly hasMember: (name: string) => boolean;
 }
 
-interface Parted {
+interface WithMemberParts {
   readonly status: { members?: { readonly name: string }[] | undefined };
 }
 
@@ -12,7 +12,7 @@ interface Parted {
  * Removes the status entries of members that have left the cluster; every other member removes its own. If a stale cache
  * causes an entry to be removed too early, its member writes it again.
  */
-export const departedParts: Step<Parted, DepartedPartsDeps> = {
+export const departedParts: Step<WithMemberParts, DepartedPartsDeps> = {
   run({ status }, { hasMember }) {
     const { members = [] } = status;
     const present = members.filter(({ name }) => hasMember(name));

@@ -78,7 +78,7 @@ export function waitUntil<T extends Awaited>(
   ...[client, resource, object, isDone, limitMs]: Parameters<typeof waitFor<T>>
 ): Promise<T> {
   let lastMs = systemClock.monotonicMs();
-let leftMs = client.troubleMs ?? 20_000;
+  let leftMs = client.troubleMs ?? 20_000;
   const check = async (seen: T): Promise<boolean> => {
     if (await isDone(seen)) return true;
     const { reason = '' } = findCondition(seen.status, readyCondition) ?? {};

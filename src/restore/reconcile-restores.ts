@@ -7,7 +7,7 @@ import type {
   BackupRestoreUser,
 } from '../api/generated/backup-restore.ts';
 import { backupRestores as resource, backupSchedules, members } from '../api/generated/resources.ts';
-import { isUnheard } from '../api/healing/is-unheard.ts';
+import { isMemberOffline } from '../api/healing/is-member-offline.ts';
 import { mastersGroup, systemNamespace } from '../api/names.ts';
 import { readyCondition } from '../api/report-condition.ts';
 import type { Clock } from '../base/clock.ts';
@@ -98,7 +98,7 @@ async function reconcile(
       : (await clusterApi.get(backupSchedules, { name: schedule }, signal))?.spec.member;
   const found = reader === undefined ? undefined : await clusterApi.get(members, { name: reader }, signal);
   // The leader ends the restores of a member that is gone.
-  const isOrphan = reader !== undefined && (found === undefined || isUnheard(found));
+  const isOrphan = reader !== undefined && (found === undefined || isMemberOffline(found));
   if ((isOrphan ? undefined : reader) !== deps.member) return { recheckMs };
   // Wait until the cache has this restore, or `watch` would mistake a deleted restore of the same name for this one.
   if (deps.informer.get(name)?.metadata.uid !== stored.metadata.uid) return { recheckMs };
@@ -124,11 +124,11 @@ async function attempt(
 ): Promise<void> {
   using stack = new DisposableStack();
   const lost = stack.adopt(new AbortController(), (one) => one.abort());
-const deleted = new AbortController();
+  const deleted = new AbortController();
   const lasting = AbortSignal.any([until, lost.signal]);
   stack.defer(watch(deps.informer, restore, { lost, deleted }));
   const { clusterApi } = deps;
-const { of, to } = restore.spec;
+  const { of, to } = restore.spec;
   const requester = restore.status?.requester ?? { name: 'system:anonymous', groups: [] };
   // A refill runs with the member's own permissions. Admission has checked that its creator may change the status of
   // every disk.

@@ -82,8 +82,8 @@ export async function receiveAgain<S extends IncomingSnapshot>(
   present: readonly Snapshot[],
 ): Promise<void> {
   const job = startJob(client, 'refresh');
-const tag = randomBytes(3).toString('hex');
-const of = referToTarget(existing);
+  const tag = randomBytes(3).toString('hex');
+  const of = referToTarget(existing);
   const lasting = ignoreCancellation(job);
   const isSame = (own: Snapshot, { name, takenAt }: S): boolean =>
     shortNameOf(own) === name && own.status?.takenAt === takenAt;

@@ -1,5 +1,5 @@
 import type { Clock } from '../base/clock.ts';
-import { inStepIfLong } from '../base/in-step.ts';
+import { alignLongTimer } from '../base/align-timer.ts';
 import { pause } from './backoff.ts';
 
 export interface ChangeSource {
@@ -24,7 +24,7 @@ export function followChanges(sources: readonly ChangeSource[], clock: Clock): C
     async wait(ms, signal) {
       state.waiting = new AbortController();
       if (!state.hasChanged) {
-        await pause(clock, inStepIfLong(clock, ms), AbortSignal.any([signal, state.waiting.signal]));
+        await pause(clock, alignLongTimer(clock, ms), AbortSignal.any([signal, state.waiting.signal]));
       }
       state.hasChanged = false;
     },

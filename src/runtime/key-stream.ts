@@ -14,7 +14,7 @@ import {
 import type { KubernetesObject } from '../api/meta.ts';
 import { keyOf } from '../api/resource.ts';
 import type { Clock } from '../base/clock.ts';
-import { inStep } from '../base/in-step.ts';
+import { alignTimer } from '../base/align-timer.ts';
 import { repeat } from '../base/repeat.ts';
 import type { ChangeSource } from './follow-changes.ts';
 import type { Informer, InformerChange } from './informer.ts';
@@ -103,7 +103,7 @@ export function periodicKeys(
   everyMs: number | (() => number),
   clock: Clock,
 ): KeyStream {
-  const nextMs = (): number => inStep(clock, typeof everyMs === 'number' ? everyMs : everyMs());
+  const nextMs = (): number => alignTimer(clock, typeof everyMs === 'number' ? everyMs : everyMs());
   return new KeyStream(
     new Observable<string>((observer) =>
       repeat(clock, nextMs, () => {

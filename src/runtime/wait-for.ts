@@ -11,14 +11,14 @@ const defaultTimeoutMs = 120_000;
 
 /**
  * Watches an object, unless the version that the caller has already passes `check`. Returns undefined once it is deleted. Throws when `check` has
- * returned the same text for `patience` milliseconds.
+ * returned the same text for `waitLimit` milliseconds.
  */
 export async function waitFor<T extends KubernetesObject>(
   waiter: Waiter,
   resource: Resource<T>,
   given: T,
   check: Check<T>,
-  patience: number | ((object: T) => number | undefined) = defaultTimeoutMs,
+  waitLimit: number | ((object: T) => number | undefined) = defaultTimeoutMs,
 ): Promise<T | undefined> {
   const { clock = systemClock } = waiter;
   const first = check(given);
@@ -29,7 +29,8 @@ export async function waitFor<T extends KubernetesObject>(
     const state = check(seen);
     if (state === true) return { found: seen };
     if (state !== last.state) last = { state, sinceMs: clock.monotonicMs(), object: seen };
-    const timeoutMs = typeof patience === 'number' ? patience : (patience(last.object) ?? defaultTimeoutMs);
+    const timeoutMs =
+      typeof waitLimit === 'number' ? waitLimit : (waitLimit(last.object) ?? defaultTimeoutMs);
     if (clock.monotonicMs() - last.sinceMs < timeoutMs) return undefined;
     throw new Error(`Gave up after ${timeoutMs / 1_000} s: ${state}`);
   });

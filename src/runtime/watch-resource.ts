@@ -4,7 +4,7 @@ import { ApiError, apiError } from '../api/api-error.ts';
 import type { KubernetesObject } from '../api/meta.ts';
 import type { Clock } from '../base/clock.ts';
 import { createDeadline } from '../base/deadline.ts';
-import { inStep } from '../base/in-step.ts';
+import { alignTimer } from '../base/align-timer.ts';
 import { repeat } from '../base/repeat.ts';
 import type { ApiConnection } from './api-connection.ts';
 import type { WatchEvent } from './cluster-api.ts';
@@ -77,7 +77,7 @@ function endWhenSilent(response: IncomingMessage, progress: Progress, clock: Clo
       response.destroy(new Error(`no data for ${silenceLimitMs / 1_000} s`));
     progress.hasHeard = false;
   };
-  return repeat(clock, () => inStep(clock, silenceLimitMs), look);
+  return repeat(clock, () => alignTimer(clock, silenceLimitMs), look);
 }
 
 async function* linesOf(

@@ -3,7 +3,7 @@ import { parseKey } from '../api/resource.ts';
 import type { Clock } from '../base/clock.ts';
 import { createDeadline } from '../base/deadline.ts';
 import { FairQueue, type FairLimits, type WhileIdle, type Worker } from '../base/fair-queue.ts';
-import { inStepIfLong } from '../base/in-step.ts';
+import { alignLongTimer } from '../base/align-timer.ts';
 import type { Logger } from '../base/logger.ts';
 import { backoffMs, isAborted, type BackoffRange, type Random } from './backoff.ts';
 
@@ -161,7 +161,7 @@ class KeyQueue implements WorkQueue {
       const result = await handle(key, deadline.signal, (wait) => worker.whileIdle(wait, deadline.signal));
       this.#totals.handled += 1;
       this.#failures.delete(key);
-      if (result?.recheckMs !== undefined) this.addAfter(key, inStepIfLong(clock, result.recheckMs));
+      if (result?.recheckMs !== undefined) this.addAfter(key, alignLongTimer(clock, result.recheckMs));
     } catch (error) {
       // An error after the stop is caused by the stop itself, and is not retried.
       if (!isAborted(signal)) this.#retry(key, error);

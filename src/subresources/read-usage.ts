@@ -7,7 +7,7 @@ import type { ReadUsage, Usage } from '../apiserver/verbs/read/measure-objects.t
 import type { Clock } from '../base/clock.ts';
 import { createDeadline } from '../base/deadline.ts';
 import { describeError } from '../base/describe-error.ts';
-import { inStep } from '../base/in-step.ts';
+import { alignTimer } from '../base/align-timer.ts';
 import type { Logger } from '../base/logger.ts';
 import { orAborted } from '../base/or-aborted.ts';
 import type { CommandRunner } from '../hostagent/exec/command.ts';
@@ -79,7 +79,7 @@ export async function recordHistory(
   { clock, logger }: { readonly clock: Clock; readonly logger: Logger },
   signal: AbortSignal,
 ): Promise<void> {
-  while (await pause(clock, inStep(clock, sampleEveryMs), signal)) {
+  while (await pause(clock, alignTimer(clock, sampleEveryMs), signal)) {
     try {
       using deadline = createDeadline(clock, sampleEveryMs, 'measuring the instances', signal);
       const usage = await orAborted(readOwn(), deadline.signal);

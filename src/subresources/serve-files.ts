@@ -76,7 +76,7 @@ function readWork({ verb, query }: SubresourceRequest): FileWork {
   const path = readPath(query, 'path');
   const isArchive = isTrue(query.get('archive'));
   const user = readId(query, 'user');
-const group = readId(query, 'group');
+  const group = readId(query, 'group');
   switch (verb) {
     case 'get':
       return { action: isArchive ? 'pack' : 'get', path };
@@ -100,8 +100,8 @@ const group = readId(query, 'group');
  */
 function readAction(verb: SubresourceRequest['verb'], query: URLSearchParams): FileWork {
   const action = query.get('action');
-const path = readPath(query, 'at');
-const target = query.get('target') ?? '';
+  const path = readPath(query, 'at');
+  const target = query.get('target') ?? '';
   if (verb === 'get' && action === 'look') return { action, path };
   if (verb === 'update' && action === 'append') return { action, path };
   if (verb === 'update' && action === 'symlink') {
@@ -294,8 +294,8 @@ async function readLine(stream: Readable): Promise<string | undefined> {
 async function* formatEntries(chunks: AsyncIterable<Buffer>): AsyncGenerator<string> {
   const decoder = new StringDecoder();
   let rest = '';
-let separator = '';
-let bytes = 0;
+  let separator = '';
+  let bytes = 0;
   yield '{"entries":[';
   for await (const chunk of chunks) {
     const lines = (rest + decoder.write(chunk)).split('\0');

@@ -74,13 +74,13 @@ function readOptions(query: URLSearchParams, nowMs: number): LogOptions {
 
 function readSince(query: URLSearchParams, nowMs: number): number | undefined {
   const seconds = readCount(query, 'sinceSeconds', 1);
-const time = query.get('sinceTime');
+  const time = query.get('sinceTime');
   if (time === null) return seconds === undefined ? undefined : nowMs - seconds * 1_000;
   if (seconds !== undefined)
     throw apiError('BadRequest', 'at most one of sinceSeconds and sinceTime may be specified');
   const isRfc3339 = /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d{1,9})?(Z|[+-]\d\d:\d\d)$/.test(time);
   const ms = Date.parse(time);
-const date = time.slice(0, 10);
+  const date = time.slice(0, 10);
   // Date accepts February 30 and moves it into March.
   if (isRfc3339 && !Number.isNaN(ms) && new Date(date).toISOString().startsWith(date)) return ms;
   throw apiError('BadRequest', `sinceTime must be a time such as 2026-01-31T12:00:00Z, not "${time}"`);

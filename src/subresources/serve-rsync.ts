@@ -110,7 +110,7 @@ async function serveExchange(
 ): Promise<void> {
   const { request, query } = asked;
   const response = requireUpgrade(asked);
-const protocol = chooseProtocol(request, channelProtocols);
+  const protocol = chooseProtocol(request, channelProtocols);
   const over = new AbortController();
   const signal = AbortSignal.any([parent, over.signal]);
   const stdin = new PassThrough();

@@ -56,7 +56,7 @@ describe('cluster: healing a member that is cut off', function () {
     const [first, second, ...more] = runsOf(open(), 'web');
     assert(first !== undefined && second !== undefined && more.length === 0);
     const stopped = (first.untilMs - cutMs) / 1_000;
-const started = (second.fromMs - cutMs) / 1_000;
+    const started = (second.fromMs - cutMs) / 1_000;
     console.log(
       `      stopped after ${stopped.toFixed(1)} s, started after ${started.toFixed(1)} s, bound ${bound} s`,
     );

@@ -46,7 +46,7 @@ describe('cluster: a member that restarts or dies', function () {
     await lab.up(1);
     const gapMs = await eventually('both instances', 120_000, async () => {
       const db = await readStartMs('db');
-const app = await readStartMs('app');
+      const app = await readStartMs('app');
       assert(db >= downMs && app >= downMs);
       return app - db;
     });

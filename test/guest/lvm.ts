@@ -74,7 +74,7 @@ for (const [name, settings, source] of [
 
 describe('transfers:', () => {
   const here = () => open('here');
-const there = () => open('there', thick);
+  const there = () => open('there', thick);
   before(() => Promise.all([here, there].map((end) => end().apply(createPool()))));
   describeTransfer('thin to thick', here, there);
   describeWholeDisk('lvm', here, there);

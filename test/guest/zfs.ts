@@ -91,7 +91,7 @@ describe('a host with zfs:', () => {
 function describeZvols(): void {
   const settings = { volumeSize: '64MiB', zfs: { blockMode: true, recordSize: '32KiB' } } as const;
   const here = () => open('zvols', { settings });
-const there = () => open('more-zvols', { settings });
+  const there = () => open('more-zvols', { settings });
   const directory = () => open('files', {}, guest.host.storage.dir);
   describeStorageDriver('zfs', () => ({ ...here(), image: guest.smallImage }));
   describe('in use:', () => {
@@ -123,7 +123,7 @@ const there = () => open('more-zvols', { settings });
 
 function describeTransfers(): void {
   const here = () => open('here');
-const there = () => open('there');
+  const there = () => open('there');
   const directory = () => open('folder', {}, guest.host.storage.dir);
   before(async () => {
     run('modprobe fuse');

@@ -16,7 +16,7 @@ export function damageBytes(bytes: Buffer, damage: Damage | undefined): Buffer {
   if (damage === undefined || bytes.length === 0) return bytes;
   const at = damage.at % bytes.length;
   const before = bytes.subarray(0, at);
-const after = bytes.subarray(at);
+  const after = bytes.subarray(at);
   switch (damage.act) {
     case 'cut':
       return before;

@@ -62,7 +62,7 @@ async function ping({ port, pid, cells: buffer }: Subject): Promise<void> {
   const agent = new Agent({ keepAlive: true, maxSockets: 1, rejectUnauthorized: false });
   while (Atomics.load(cells, cell.isStopping) === 0) {
     const startMs = performance.now();
-const startCpuMs = readMainThreadMs(pid);
+    const startCpuMs = readMainThreadMs(pid);
     const note = (): void => {
       raise(cell.silent, performance.now() - startMs);
       raise(cell.busy, readMainThreadMs(pid) - startCpuMs);

@@ -49,7 +49,7 @@ export interface Target extends AsyncDisposable {
   /** Starts the member again when an attack has ended it, and forgets what was seen until now. */
   recover(): Promise<void>;
   /** What the attacks since `recover` did to the member; undefined: nothing worth mentioning. */
-  findHarm(): string | undefined;
+  findSeverity(): string | undefined;
   /** As long as garbage is not collected it says little of a single input. */
   maxMegabytes(): number;
 }
@@ -170,7 +170,7 @@ export async function startTarget(): Promise<Target> {
       state.isHarmed = false;
       watch.pinger?.read();
     },
-    findHarm() {
+    findSeverity() {
       const harm = lookForHarm();
       state.isHarmed = harm !== undefined;
       return harm;

@@ -55,7 +55,7 @@ describe('cluster: a backup captures an instance with its volumes', function () 
   for (const driver of ['dir', 'btrfs']) {
     it(`at one moment, in a ${driver} pool`, async () => {
       const name = `on-${driver}`;
-const volume = `data-${driver}`;
+      const volume = `data-${driver}`;
       const spec = { driver, ...(driver === 'btrfs' && { size: '256MiB' }) };
       await cluster().apply({
         apiVersion: 'muster.dev/v1alpha1',

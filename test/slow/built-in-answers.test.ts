@@ -125,7 +125,7 @@ describe("slow: built-in answers have the fields that Kubernetes' OpenAPI requir
   };
   const check = async (): Promise<void> => {
     const checked = answers;
-const input = JSON.stringify(answers);
+    const input = JSON.stringify(answers);
     answers = [];
     const stdout = await runCommand('/usr/bin/python3', ['-c', decodeInPython], { input });
     const found = checked.flatMap(([model, value]) => findViolations(value, model));

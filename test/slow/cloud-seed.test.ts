@@ -56,7 +56,7 @@ describe('cluster: the cloud-init seed of a container', function () {
 
   it('has a new ID in a copy, and the same after an export and import', async () => {
     const id = await readId('web');
-const file = path.join(cluster().directory, 'web.tar.gz');
+    const file = path.join(cluster().directory, 'web.tar.gz');
     await muster('copy web twin');
     await muster(`export web ${file}`);
     await muster(`import ${file} imported`);

@@ -84,7 +84,7 @@ describe('cluster: incremental backups', function () {
 
   it('relays the disks of a member that does not see the directory, and follows a selector', async () => {
     const own = path.join(cluster().directory, 'own');
-const seen = path.join(cluster().directory, 'seen');
+    const seen = path.join(cluster().directory, 'seen');
     for (const directory of [own, seen]) mkdirSync(directory);
     // Only in the mount namespace of n1, with which the mount ends.
     const { pid } = await cluster().pidOf(cluster().lab.member(1));

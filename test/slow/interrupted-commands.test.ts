@@ -105,7 +105,7 @@ describe('cluster: a restore and a removal whose client is killed, and then the 
 
   it('keeps a member that has a volume, until the removal is cancelled', async () => {
     const metadata = { name: 'data' };
-const spec = { pool: 'local', member: 'n3' };
+    const spec = { pool: 'local', member: 'n3' };
     await cluster().apply({ apiVersion: 'muster.dev/v1alpha1', kind: 'StorageVolume', metadata, spec });
     await cluster().kubectl(['wait', '--for=condition=Ready', 'storagevolume/data']);
     const { code, stderr } = await tryMuster(cluster(), ['cloud', 'remove', 'n3', '--yes']);

@@ -144,7 +144,7 @@ describe('cluster: bridges that span the members', function () {
       { name: 'foe', namespace: 'red', member: 'n1', nic: { network: 'red' } },
     ]);
     const n1 = cluster().lab.member(1);
-const n3 = cluster().lab.member(3);
+    const n3 = cluster().lab.member(3);
     assert.equal(foe.address.replace(/\.\d+$/, ''), `240.${n1.ipAddress.split('.').slice(2).join('.')}`);
     await untilReaches(foe, n3.ipAddress);
     const { ipv4Address = '', tunnelId = 0 } = (await cluster().get(networks, 'fabric')).status ?? {};

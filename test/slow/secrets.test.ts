@@ -33,7 +33,7 @@ describe('cluster: Secrets and ConfigMaps in containers', function () {
   const cluster = useTestCluster({ name: 'secrets', subnet: 61, members: 2, prepare: applyImage });
   const muster = (line: string) => runMuster(cluster(), line.split(' '));
   const system = driveMachine(cluster, 'system');
-const app = driveMachine(cluster, 'app');
+  const app = driveMachine(cluster, 'app');
   const both = (check: (one: typeof app) => Promise<unknown>) => Promise.all([system, app].map(check));
   const canary = createCanary();
   const passwordOf = (version: number) => `${canary}-${version}\n"two" `;

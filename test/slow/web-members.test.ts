@@ -118,7 +118,7 @@ describe('the web page: members, and their failures', function () {
       for (const one of [visit, direct]) one.expect(brokenConnection);
       await direct.see(direct.row('a'), 'Running');
       const stranded = await on('n1');
-const other = await on('n3');
+      const other = await on('n3');
       await visit.press(`Shell ${other}`);
       await visit.see(visit.find('region', 'Dock'), '#');
       await visit.page.keyboard.type('kept=$((6 * 7)); echo set-$kept\n');

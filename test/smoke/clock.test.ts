@@ -40,7 +40,7 @@ describe('smoke: a host with a wrong clock', function () {
     );
   async function restart(days: number) {
     const member = cluster().lab.member(1);
-const clocks = await createMemberClocks(directory);
+    const clocks = await createMemberClocks(directory);
     await stopMember(member);
     await clocks.set('n1', days * 86_400);
     const environment =

@@ -97,7 +97,7 @@ describe('smoke: zones for servers outside', function () {
 
   it('notifies a secondary of a new instance within seconds', async () => {
     const n1 = cluster().lab.member(1);
-const n2 = cluster().lab.member(2);
+    const n2 = cluster().lab.member(2);
     const directory = path.join(cluster().directory, 'secondary');
     await mkdir(directory);
     const config = `server:

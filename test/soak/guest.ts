@@ -4,7 +4,7 @@ import { describeNetwork } from '../../scripts/lab/spec.ts';
 import { isApiError } from '../../src/api/api-error.ts';
 import { findCondition } from '../../src/api/conditions.ts';
 import type { InstanceSpec, InstanceStatus } from '../../src/api/generated/instance.ts';
-import { isUnheard } from '../../src/api/healing/is-unheard.ts';
+import { isMemberOffline } from '../../src/api/healing/is-member-offline.ts';
 import { instances, members, snapshots, storageVolumes } from '../../src/api/generated/resources.ts';
 import type { KubernetesObject } from '../../src/api/meta.ts';
 import { defaultNamespace as namespace } from '../../src/api/names.ts';
@@ -148,7 +148,7 @@ export class Guest {
     this.#stage.absentees.set(
       this.name,
       items
-        .filter(isUnheard)
+        .filter(isMemberOffline)
         .map(({ metadata }) => metadata.name)
         .filter((name) => this.#formerMembers.has(name)),
     );

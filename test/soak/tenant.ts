@@ -23,7 +23,7 @@ export async function runTenant(
   signal: AbortSignal,
 ): Promise<void> {
   const pools = random.shuffle(tenant.pools);
-const networks = random.shuffle(tenant.networks);
+  const networks = random.shuffle(tenant.networks);
   for (let life = 0; !signal.aborted; life += 1) {
     const guest = new Guest(stage, {
       name: `t${tenant.number}x${life}`,

@@ -71,10 +71,10 @@ export async function startLxdMember(): Promise<LxdMember> {
   assert.equal((await cluster.init('n1')).code, 0);
   await cluster.start('n1', [], 'sim');
   const api = cluster.api('n1');
-const directory = path.join(cluster.dataDir('n1'), 'lxd');
+  const directory = path.join(cluster.dataDir('n1'), 'lxd');
   const { apiVersion } = profiles;
-const { signal } = new AbortController();
-const options = { fieldManager: 'test', isForced: true };
+  const { signal } = new AbortController();
+  const options = { fieldManager: 'test', isForced: true };
   const devices = { root: { type: 'disk', disk: { path: '/', pool: 'local' } } } as const;
   await eventually('a pool and a profile', 30_000, async () => {
     await api.apply(

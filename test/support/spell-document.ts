@@ -99,7 +99,7 @@ export function spellDocument(value: Value, choose: Choose): Buffer {
     const all = Object.entries(map);
     const mergedCount = pick(0, 0, choose(all.length + 1));
     const own = all.slice(mergedCount);
-const merged = Object.fromEntries(all.slice(0, mergedCount));
+    const merged = Object.fromEntries(all.slice(0, mergedCount));
     const overridden = own[0] !== undefined && pick(false, true) ? { [own[0][0]]: 'overridden' } : {};
     const parts = own.map(
       ([key, item]) =>

@@ -37,7 +37,7 @@ export async function readAudit(
   const isShown = (entry: AuditEntry): boolean => hasPreviews || !isPreview(entry);
   const readLog = async (member: string): Promise<readonly AuditEntry[]> => {
     let kept: readonly AuditEntry[] = [];
-let cursor: string | undefined;
+    let cursor: string | undefined;
     for (let pages = 0; pages < maxPages; pages += 1) {
       const page: AuditPage = await request(path, { query: { ...filter, member, since, cursor } });
       [kept, cursor] = [[...kept, ...page.items.filter(isShown)].slice(-maxEntries), page.cursor];

@@ -93,7 +93,7 @@ async function follow(
   stopped: AbortSignal,
 ): Promise<void> {
   let isDue = false;
-let drawnMs = 0;
+  let drawnMs = 0;
   const draw = (): void => {
     [isDue, drawnMs] = [false, performance.now()];
     const { isLoaded, error } = live;

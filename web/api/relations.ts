@@ -13,12 +13,12 @@ import { namespace as chosenNamespace } from './namespace.ts';
 import { findObject, getObject, listObjects } from './objects.ts';
 import { may } from './rights.ts';
 
-export function profilesBeside({ metadata }: KubernetesObject): (name: string) => Profile | undefined {
+export function profilesInNamespaceOf({ metadata }: KubernetesObject): (name: string) => Profile | undefined {
   return (name) => getObject(kinds.profiles, name, metadata.namespace);
 }
 
 export function needsOf(object: KubernetesObject): readonly Reference[] {
-  return listNeeds(object, profilesBeside(object));
+  return listNeeds(object, profilesInNamespaceOf(object));
 }
 
 export function standingAt(reference: Reference): Standing {
@@ -63,7 +63,7 @@ const needIds = computed(() => {
 /** Returns the objects that depend on this one. For a cluster-scoped object, searches every namespace that the user may see. */
 export function listUsers(reference: Reference): readonly Reference[] {
   const id = identify(reference);
-const idsOf = needIds.value;
+  const idsOf = needIds.value;
   const widestFor = (resource: AnyResource): string | undefined =>
     may({ verb: 'list', resource }) === false ? chosenNamespace.value : undefined;
   const { kind } = reference.resource;

@@ -7,7 +7,7 @@ const everyMs = 30_000;
 
 function rulesIn(namespace: string): readonly Rule[] | undefined {
   const apiVersion = 'authorization.k8s.io/v1';
-const kind = 'SelfSubjectRulesReview';
+  const kind = 'SelfSubjectRulesReview';
   return asked<{ status: { resourceRules: readonly Rule[] } }>(
     `/apis/${apiVersion}/selfsubjectrulesreviews`,
     everyMs,

@@ -25,7 +25,7 @@ export async function followSession(): Promise<void> {
 
 async function ask(): Promise<void> {
   const askedMs = Date.now();
-const before = session.peek();
+  const before = session.peek();
   try {
     const state = await request<SessionState>(path, { signal: AbortSignal.timeout(deadlineMs) });
     silentSinceMs.value = undefined;

@@ -1,7 +1,7 @@
 import { apiError, isApiError } from '../../src/api/api-error.ts';
 import type { KubernetesObject } from '../../src/api/meta.ts';
 import { resourcePath } from '../../src/api/resource.ts';
-import { findOvertaken, formatPath, withValue } from '../model/changes.ts';
+import { findConflictingChanges, formatPath, withValue } from '../model/changes.ts';
 import { pageManagerPrefix } from '../model/owners.ts';
 import type { Write } from '../model/writes.ts';
 import { readObject } from './read.ts';
@@ -25,7 +25,7 @@ export async function sendWrite<T extends KubernetesObject>(write: Write<T>): Pr
   if (changes === undefined) return submit(write);
   for (let attempt = 1; ; attempt += 1) {
     const current = await readObject(resource, object.metadata);
-    const overtaken = findOvertaken(current, changes).map(({ path }) => formatPath(path));
+    const overtaken = findConflictingChanges(current, changes).map(({ path }) => formatPath(path));
     if (current.metadata.uid !== object.metadata.uid)
       throw apiError('Conflict', `Not saved: ${object.metadata.name} was deleted and recreated.`);
     if (overtaken.length > 0)

@@ -41,7 +41,7 @@ export function openChannel(
     isLog ? 'binary.k8s.io' : channelProtocols[0],
   );
   let hasOpened = false;
-let status: Status | undefined;
+  let status: Status | undefined;
   const timer = setTimeout(() => socket.close(), openMs);
   socket.onopen = () => {
     clearTimeout(timer);

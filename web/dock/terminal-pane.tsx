@@ -43,7 +43,7 @@ export function TerminalPane({ pane, isShown }: PaneProps) {
     const element = holder.current;
     if (element === null) return undefined;
     const terminal = createTerminal(pane);
-const fit = new FitAddon();
+    const fit = new FitAddon();
     const session = new TerminalSession(pane, terminal);
     terminal.loadAddon(fit);
     terminal.open(element);

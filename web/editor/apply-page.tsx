@@ -58,8 +58,8 @@ export function ApplyPage() {
   const isBusy = useSignal(false);
   const plan = useSignal<Preview | undefined>(undefined);
   const parsed = parseYaml(text.value);
-const served = listServed();
-const namespace = namespaceForNew();
+  const served = listServed();
+  const namespace = namespaceForNew();
   const documents = 'error' in parsed ? [] : parsed.documents;
   const subject = { text: text.value, namespace };
   const steps =

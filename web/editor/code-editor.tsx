@@ -81,7 +81,7 @@ function showText(view: EditorView, text: string): void {
   const shown = view.state.doc.toString();
   if (shown === text) return;
   let from = 0;
-let kept = 0;
+  let kept = 0;
   const shortest = Math.min(shown.length, text.length);
   while (from < shortest && shown[from] === text[from]) from += 1;
   while (kept < shortest - from && shown.at(-1 - kept) === text.at(-1 - kept)) kept += 1;

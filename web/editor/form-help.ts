@@ -5,7 +5,7 @@ import * as kinds from '../../src/api/generated/resources.ts';
 import type { KubernetesObject } from '../../src/api/meta.ts';
 import { valueAt } from '../../src/base/json-object.ts';
 import { listNames } from '../api/objects.ts';
-import { profilesBeside } from '../api/relations.ts';
+import { profilesInNamespaceOf } from '../api/relations.ts';
 import { formatPath, type Change, type Path } from '../model/changes.ts';
 import { describeCause } from '../model/form-texts.ts';
 import type { AnyResource } from '../model/kinds.ts';
@@ -35,7 +35,7 @@ const named = new Map<string, AnyResource>([
 export function listProfilesOf(edited: KubernetesObject): readonly KubernetesObject[] {
   const given = valueAt(edited, ['spec', 'profiles']);
   const names = instanceProfiles({ profiles: Array.isArray(given) ? given.map(String) : undefined });
-  return names.flatMap((name) => profilesBeside(edited)(name) ?? []);
+  return names.flatMap((name) => profilesInNamespaceOf(edited)(name) ?? []);
 }
 
 export function buildFormHelp(

@@ -40,7 +40,7 @@ export function InstanceForm({ isNew = false, isTemplate = false, ...form }: Ins
     defaults[name] ?? (isVm ? ofVm : 'Unlimited');
   const profiles = listProfilesOf(edited);
   const disk = findPrimaryDevice('disk', edited, profiles);
-const nic = findPrimaryDevice('nic', edited, profiles);
+  const nic = findPrimaryDevice('nic', edited, profiles);
   const pool = formatValue(valueAt(disk.own ?? disk.inherited, ['disk', 'pool']));
   const { driver, dir } = getObject(storagePools, pool)?.spec ?? {};
   const needsQuotas =

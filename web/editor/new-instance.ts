@@ -20,7 +20,7 @@ import { defaultRemoteImage } from './instance-form.tsx';
 export function proposeInstance(): Instance | undefined {
   const namespace = namespaceForNew();
   const known = listObjects(images, namespace);
-const taken = listObjects(instances, namespace);
+  const taken = listObjects(instances, namespace);
   if (!known.isLoaded || !taken.isLoaded) return undefined;
   const usable = known.items.filter((one) => standingOf(one).tone === 'good');
   const image =

@@ -62,7 +62,7 @@ export function Fold({
   const isOpen = useSignal(startsOpen);
   const inherited = help.inheritedAt(path);
   const error = help.errorAt(path);
-const news = help.newsAt(path);
+  const news = help.newsAt(path);
   const summary =
     value === undefined && inherited
       ? `${summarize(inherited.value)}, from ${inherited.from}`
@@ -251,8 +251,8 @@ function Entries({ label, path, schema, value, help, onChange }: FieldProps) {
 function Scalar({ label, path, schema, value, help, onChange }: FieldProps) {
   const id = useId();
   const error = help.errorAt(path);
-const news = help.newsAt(path);
-const inherited = help.inheritedAt(path);
+  const news = help.newsAt(path);
+  const inherited = help.inheritedAt(path);
   const choices =
     schema['x-muster-served'] ?? schema.enum ?? (schema.type === 'boolean' ? [true, false] : undefined);
   const text = formatValue(value);

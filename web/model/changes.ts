@@ -68,7 +68,7 @@ export function toMergePatch(changes: readonly Change[]): JsonObject {
 }
 
 /** Returns the changes whose field has neither the old nor the new value, because another client has changed it. */
-export function findOvertaken(current: unknown, changes: readonly Change[]): readonly Change[] {
+export function findConflictingChanges(current: unknown, changes: readonly Change[]): readonly Change[] {
   return changes.filter(({ path, before, after }) => {
     const found = valueAt(current, path);
     return !isSame(found, before) && !isSame(found, after);

@@ -19,9 +19,9 @@ export interface Effects extends Pick<Plan, 'hidden' | 'objects'> {
 
 /** In ascending order: no confirmation, a click, and a typed name. */
 export const harms = ['none', 'disruption', 'erasure'] as const;
-export type Harm = (typeof harms)[number];
+export type Severity = (typeof harms)[number];
 
-export function findHarm({ types }: Effects): Harm {
+export function findSeverity({ types }: Effects): Severity {
   if (types.has('Erase')) return 'erasure';
   const isDisruptive = (type: EffectType): boolean =>
     type === 'DoesNotFit' || levelOfEffects([type]) === 'disruption';

@@ -28,7 +28,7 @@ export function findPrimaryDevice(
   const { name: usual, blank, marker } = roles[type];
   const devicesOf = (object: unknown) => Object.entries(asObject(valueAt(object, ['spec', 'devices'])));
   const own = new Map(devicesOf(instance));
-const inherited = new Map(profiles.flatMap(devicesOf));
+  const inherited = new Map(profiles.flatMap(devicesOf));
   const all = new Map([...inherited, ...own]);
   const found = [...all.keys()]
     .sort()

@@ -70,7 +70,7 @@ export class Heading {
 
 export type Row<T> = Heading | T;
 
-export interface Arrangement {
+export interface RowOptions {
   readonly filter: string;
   /** The key of a field, with a minus for descending order. Empty keeps the original order. */
   readonly sort: string;
@@ -81,7 +81,7 @@ export interface Arrangement {
 export function selectObjects<T extends KubernetesObject>(
   objects: readonly T[],
   fields: readonly Field<T>[],
-  { filter, sort }: Omit<Arrangement, 'group'>,
+  { filter, sort }: Omit<RowOptions, 'group'>,
 ): readonly T[] {
   const terms = parseFilter(
     filter,

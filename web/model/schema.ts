@@ -100,7 +100,7 @@ export function parseFieldPath(field: string): Path {
 /** Sets or clears a field. Clearing also removes the objects that become empty, except `spec` and `metadata`. */
 export function withSetting<T>(root: T, path: Path, value: unknown): T {
   const changed = withValue(root, path, value);
-const parent = path.slice(0, -1);
+  const parent = path.slice(0, -1);
   return parent.length > 1 && isSame(valueAt(changed, parent), {})
     ? withSetting(changed, parent, undefined)
     : changed;

@@ -9,7 +9,7 @@ import { requestPlan } from '../api/plan.ts';
 import { describeError, confirmedEffects } from '../api/request.ts';
 import { sendWrite, tryWrite } from '../api/write.ts';
 import { PlanEffects } from '../editor/plan-effects.tsx';
-import { findHarm, findRefusal, harms, type Effects, type Harm } from '../model/effects.ts';
+import { findSeverity, findRefusal, harms, type Effects, type Severity } from '../model/effects.ts';
 import { toCreate, type NewObject, type Write } from '../model/writes.ts';
 import { ask, typeToGoOn, type Question } from '../widgets/ask.tsx';
 import { Loading } from '../widgets/lazy.tsx';
@@ -22,7 +22,7 @@ export interface Intent {
   /** What it acts on, which is also typed to confirm an erasure. Default: the written object, or their number. */
   readonly subject?: string | undefined;
   /** The harm that the user has confirmed already. */
-  readonly accepted?: Harm;
+  readonly accepted?: Severity;
 }
 
 const atOnce = 4;
@@ -31,7 +31,7 @@ const maxShownFailures = 5;
 /** Resolves once the user has confirmed the plan, if it needs that, with a function that sends one of the writes. */
 export async function approve(writes: readonly Write[], intent: Intent) {
   const plan = await requestPlan(writes);
-  const harm = findHarm(plan);
+  const harm = findSeverity(plan);
   if (harms.indexOf(harm) > harms.indexOf(intent.accepted ?? 'none'))
     await confirm(writes, plan, harm, intent);
   const shown = harm === 'none' ? [] : plan.objects.flatMap(({ effects }) => effects);
@@ -51,7 +51,7 @@ export async function approve(writes: readonly Write[], intent: Intent) {
 function confirm(
   writes: readonly Write[],
   plan: Effects,
-  harm: Harm,
+  harm: Severity,
   { verb, subject }: Intent,
 ): Promise<void> {
   const [first] = writes;
@@ -94,7 +94,7 @@ export async function commitAll<T extends KubernetesObject>(
 ): Promise<void> {
   const send = await approve(writes, intent);
   const rest = writes.values();
-const failures = [] as string[];
+  const failures = [] as string[];
   const lane = async (): Promise<void> => {
     for (const write of rest)
       try {

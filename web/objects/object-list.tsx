@@ -35,7 +35,7 @@ export function titleOf({ title, resource: { kind, plural } }: View): string {
 }
 
 /** Returns the ways to create an object, the usual one first. */
-export function listMakers({ resource, makers, moreMakers = [] }: View): readonly MenuItem[] {
+export function listCreateActions({ resource, makers, moreMakers = [] }: View): readonly MenuItem[] {
   const form = {
     label: `New ${spellWithin(resource.kind)}`,
     icon: Plus,
@@ -71,7 +71,7 @@ export function ObjectList({ view, tabs }: { readonly view: View; readonly tabs:
   const selected = first === undefined ? [] : [first, ...others];
   const open = objects.get(openKey);
   const title = titleOf(view);
-const makers = listMakers(view);
+  const makers = listCreateActions(view);
   useKeys((key) => {
     if (key === 'Escape' && (open ?? first) !== undefined)
       return () => (open === undefined ? (selection.value = new Set()) : setQuery({ open: '' }));

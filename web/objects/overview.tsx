@@ -131,7 +131,7 @@ const maxRelated = 12;
 
 function Relations({ view, object }: OverviewProps) {
   const needs = needsOf(object);
-const users = listUsers(referTo(view.resource, object));
+  const users = listUsers(referTo(view.resource, object));
   if (needs.length + users.length === 0) return null;
   const side = (title: string, references: readonly Reference[]) =>
     references.length > 0 && (

@@ -44,7 +44,7 @@ export interface ObjectTab<T> {
 }
 
 /** A way to create an object, shown above the list. */
-export interface Maker {
+export interface CreateAction {
   readonly label: string;
   readonly icon: IconNode;
 
@@ -60,9 +60,9 @@ export interface View<T extends KubernetesObject = KubernetesObject> {
   readonly sort?: string;
   readonly actions?: readonly Action<T>[];
   /** These replace the creation form. The first is the usual way. */
-  readonly makers?: readonly Maker[];
+  readonly makers?: readonly CreateAction[];
   /** These are offered in addition to the creation form. */
-  readonly moreMakers?: readonly Maker[];
+  readonly moreMakers?: readonly CreateAction[];
   readonly tabs?: readonly ObjectTab<T>[];
   /** The data that a deletion destroys. If set, the user has to type the name to confirm. */
   readonly loses?: string;

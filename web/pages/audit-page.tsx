@@ -53,7 +53,7 @@ const hourMs = 3_600_000;
 /** The filters are in the URL. The log has no watch, so it is read again on request. */
 export function AuditPage() {
   const answer = useSignal<Answer<AuditReading>>({});
-const readings = useSignal(0);
+  const readings = useSignal(0);
   const { scope, filter } = readAuditFilter(readQuery, namespace.value);
   const hours = Number(readQuery('hours')) || 1;
   const hasPreviews = readQuery('previews') === 'true';

@@ -6,7 +6,7 @@ import {
   storageVolumes,
 } from '../../src/api/generated/resources.ts';
 import { identityOf } from '../../src/api/identity.ts';
-import { keyBeside, keyOf } from '../../src/api/resource.ts';
+import { keyInNamespaceOf, keyOf } from '../../src/api/resource.ts';
 import type { KubernetesObject } from '../../src/api/meta.ts';
 import { nameClearly, namespace } from '../api/namespace.ts';
 import { listObjects } from '../api/objects.ts';
@@ -73,7 +73,7 @@ function Protection() {
           .filter(({ missing }) => missing !== true)
           .map(
             ({ kind, name, identity = name }) =>
-              [`${kind} ${keyBeside(point, identity)}`, point.spec.takenAt] as const,
+              [`${kind} ${keyInNamespaceOf(point, identity)}`, point.spec.takenAt] as const,
           ),
       ),
   );
@@ -83,7 +83,7 @@ function Protection() {
         resource,
         object,
         takenAt:
-          newest.get(`${resource.kind} ${keyBeside(object, identityOf(object.metadata))}`) ??
+          newest.get(`${resource.kind} ${keyInNamespaceOf(object, identityOf(object.metadata))}`) ??
           newest.get(`${resource.kind} ${keyOf(object)}`) ??
           '',
       })),

@@ -38,7 +38,7 @@ import type { KubernetesObject } from '../../src/api/meta.ts';
 
 export function ClusterPage() {
   const all = listObjects(members);
-const placed = listObjects(instances, namespace.value);
+  const placed = listObjects(instances, namespace.value);
   if (!areProblemsKnown.value)
     return (
       <div class="page">
@@ -152,7 +152,7 @@ function Capacity({ all }: { readonly all: readonly Member[] }) {
   const sumOf = (read: (member: Member) => number | undefined): number =>
     measured.reduce((sum, one) => sum + (read(one) ?? 0), 0);
   const cpus = sumOf((one) => allocatableOf(one).cpus);
-const busy = sumOf((one) => usageOf(one)?.cpuCount);
+  const busy = sumOf((one) => usageOf(one)?.cpuCount);
   const bytes = sumOf(({ status }) => status?.capacity?.memoryBytes);
   const used = sumOf((one) => usageOf(one)?.memoryBytes);
   return (

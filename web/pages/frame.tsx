@@ -19,7 +19,7 @@ import { TopBar } from './top-bar.tsx';
 export function Frame() {
   const main = useRef<HTMLElement>(null);
   const path = pathname.value;
-const current = sectionOf(currentRoute());
+  const current = sectionOf(currentRoute());
   // As after a page load, keyboard focus and screen readers start at the top, unless the view has taken the focus.
   useLayoutEffect(() => {
     main.current?.scrollTo(0, 0);

@@ -11,7 +11,7 @@ import type { AnyResource } from '../model/kinds.ts';
 import { linkToPage } from '../model/links.ts';
 import { spellOut } from '../model/words.ts';
 import { listOffers } from '../objects/actions.tsx';
-import { listMakers } from '../objects/object-list.tsx';
+import { listCreateActions } from '../objects/object-list.tsx';
 import type { View } from '../objects/view.ts';
 import { findView, places, sections } from '../views/sections.ts';
 import { closeDialog, Dialog } from '../widgets/dialog.tsx';
@@ -61,7 +61,7 @@ function describe({ kind, metadata }: KubernetesObject): string {
 function findDeeds(text: string): readonly Hit[] {
   const words = text.split(/\s+/);
   const verb = words.slice(0, -1).join(' ');
-const name = (words.at(-1)) ?? '';
+  const name = words.at(-1) ?? '';
   if (verb === '') return [];
   const found = findObjects(name);
   const named = found.filter(({ object }) => object.metadata.name === name);
@@ -90,7 +90,7 @@ function findHits(input: string): readonly Hit[] {
       run: () => navigate(first?.href ?? ''),
     })),
     ...[...others, ...places].map(({ label, href }) => ({ label, run: () => navigate(href) })),
-    ...places.flatMap(({ view }) => (view === undefined ? [] : listMakers(view))),
+    ...places.flatMap(({ view }) => (view === undefined ? [] : listCreateActions(view))),
   ];
   const fitting = pages.filter(
     ({ label }, index) =>

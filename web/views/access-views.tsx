@@ -13,7 +13,7 @@ import type { Column, View } from '../objects/view.ts';
 import { ask } from '../widgets/ask.tsx';
 import { Command } from '../widgets/button.tsx';
 import { Card, SmallTable } from '../widgets/parts.tsx';
-import { listGrantMakers, quotaMakers } from './access-makers.ts';
+import { listGrantActions, quotaCreateActions } from './access-actions.ts';
 
 function askForToken({ metadata }: KubernetesObject): void {
   ask({
@@ -85,7 +85,7 @@ function roleView(resource: typeof builtIn.roles): View<builtIn.Role> {
 
 function listLimits(quota: KubernetesObject): readonly (readonly string[])[] {
   const hard = valueAt(quota, ['spec', 'hard']);
-const used = valueAt(quota, ['status', 'used']);
+  const used = valueAt(quota, ['status', 'used']);
   return Object.entries(asObject(hard)).map(([name, limit]) => [
     name,
     formatValue(isJsonObject(used) ? ownProperty(used, name) : undefined) || '0',
@@ -126,13 +126,13 @@ export const accessViews: readonly View[] = [
     resource: builtIn.clusterRoleBindings,
     title: 'Cluster role bindings',
     columns: listBindingColumns(rolesOfCluster),
-    makers: listGrantMakers(builtIn.clusterRoleBindings),
+    makers: listGrantActions(builtIn.clusterRoleBindings),
   },
   {
     resource: builtIn.roleBindings,
     title: 'Role bindings',
     columns: listBindingColumns(rolesOfNamespace),
-    makers: listGrantMakers(builtIn.roleBindings),
+    makers: listGrantActions(builtIn.roleBindings),
   },
   roleView(builtIn.clusterRoles),
   roleView(builtIn.roles),
@@ -144,7 +144,7 @@ export const accessViews: readonly View[] = [
   {
     resource: builtIn.resourceQuotas,
     title: 'Quotas',
-    makers: quotaMakers,
+    makers: quotaCreateActions,
     columns: [
       {
         key: 'used',

@@ -39,7 +39,7 @@ export function stepBy(key: string, index: number, length: number): number | und
 
 function place(menu: HTMLElement, anchor: HTMLElement): void {
   const at = anchor.getBoundingClientRect();
-const { width, height } = menu.getBoundingClientRect();
+  const { width, height } = menu.getBoundingClientRect();
   const top = at.bottom + height + 8 > innerHeight ? at.top - height - 4 : at.bottom + 4;
   menu.style.top = `${Math.max(8, top)}px`;
   menu.style.left = `${Math.max(8, at.right - width)}px`;

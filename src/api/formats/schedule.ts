@@ -97,7 +97,7 @@ function parsePattern(pattern: string, seed: string): Schedule {
 function expandAlias(alias: string, seed: string): string {
   const [first = 0, second = 0] = createHash('sha256').update(seed).digest();
   const minute = first % 60;
-const hour = second % 24;
+  const hour = second % 24;
   switch (alias) {
     case '@hourly':
       return `${minute} * * * *`;
@@ -127,8 +127,8 @@ function parseField(text: string, field: Field): ReadonlySet<number> {
     // A single number with a step is the start of a range that runs to the last value.
     const to = end ?? (step === undefined ? from : `${field.last}`);
     const low = readNumber(from, field);
-const high = readNumber(to, field);
-const by = Number(step ?? 1);
+    const high = readNumber(to, field);
+    const by = Number(step ?? 1);
     if (low === undefined || high === undefined || low > high || !Number.isInteger(by) || by < 1) {
       throw new ScheduleError(
         `"${text}" is not a valid ${field.title} in a schedule: write ${field.first} to ${field.last}, *, ranges such as 1-5, steps such as */10, or a list of these`,

@@ -25,7 +25,7 @@ export function listDroppedCapabilities({
   drop = [],
 }: InstanceApplicationCapabilities = {}): readonly number[] {
   const added = new Set<string>(add);
-const dropped = new Set<string>(drop);
+  const dropped = new Set<string>(drop);
   const dropsAll = dropped.has('ALL') && !added.has('ALL');
   return capabilityNames.flatMap((name, number) =>
     (dropsAll || dropped.has(name)) && !added.has(name) ? number : [],

@@ -1,5 +1,5 @@
 import type { Instance } from '../generated/instance.ts';
-import { keyBeside, keyOf } from '../resource.ts';
+import { keyInNamespaceOf, keyOf } from '../resource.ts';
 import type { BootOf } from './boot-sequence.ts';
 import { findOwningSet } from './instance-set.ts';
 import { hasExited } from './should-run.ts';
@@ -17,9 +17,9 @@ export function hasCompleted(instance: Instance): boolean {
 
 export function indexDependencies(all: readonly Instance[]): FindDependency {
   const byKey = new Map(all.map((one) => [keyOf(one), [one]]));
-  const bySet = Map.groupBy(all, (one) => keyBeside(one, findOwningSet(one)?.name ?? ''));
+  const bySet = Map.groupBy(all, (one) => keyInNamespaceOf(one, findOwningSet(one)?.name ?? ''));
   return (instance, name) =>
-    byKey.get(keyBeside(instance, name)) ?? bySet.get(keyBeside(instance, name)) ?? [];
+    byKey.get(keyInNamespaceOf(instance, name)) ?? bySet.get(keyInNamespaceOf(instance, name)) ?? [];
 }
 
 /**

@@ -108,10 +108,10 @@ function mixOptional(
   layers: readonly Pick<Profile['spec'], 'backup' | 'linux' | 'liveness' | 'raw' | 'snapshots'>[],
 ): Pick<ExpandedInstance, 'backup' | 'linux' | 'liveness' | 'raw' | 'snapshots'> {
   const backup = layers.flatMap((layer) => layer.backup ?? []);
-const linux = layers.flatMap((layer) => layer.linux ?? []);
-const liveness = layers.flatMap((layer) => layer.liveness ?? []);
-const raw = layers.flatMap((layer) => layer.raw ?? []);
-const snapshots = layers.flatMap((layer) => layer.snapshots ?? []);
+  const linux = layers.flatMap((layer) => layer.linux ?? []);
+  const liveness = layers.flatMap((layer) => layer.liveness ?? []);
+  const raw = layers.flatMap((layer) => layer.raw ?? []);
+  const snapshots = layers.flatMap((layer) => layer.snapshots ?? []);
   const sysctl = linux.map((layer) => layer.sysctl).filter((names) => names !== undefined);
   return {
     ...(backup.length > 0 && { backup: mix(backup) }),

@@ -56,7 +56,7 @@ export function carries(move: Move | undefined, volume: StorageVolume | undefine
 }
 
 /** The names of all volumes that the target gets after the instance, copied or not. */
-export function listComingVolumes(move: Move | undefined): readonly string[] {
+export function listIncomingVolumes(move: Move | undefined): readonly string[] {
   return [...(move?.volumes ?? []).map(({ name }) => name), ...(move?.sharedVolumes ?? [])];
 }
 

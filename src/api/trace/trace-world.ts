@@ -10,7 +10,7 @@ import { defaultNamespace } from '../names.ts';
 import { nicOfPort } from '../policy/nic-of-port.ts';
 import type { PolicySources } from '../policy/compile-policy.ts';
 import type { PolicyNic } from '../policy/compiled-policy.ts';
-import { keyBeside, keyOf } from '../resource.ts';
+import { keyInNamespaceOf, keyOf } from '../resource.ts';
 
 /** The objects that determine a packet's path. */
 export interface TraceWorld extends Omit<PolicySources, 'gateways' | 'nics' | 'networkAcls'> {
@@ -39,17 +39,19 @@ interface NicSources {
  */
 export function listTraceNics({ instances, networks, ports, profiles }: NicSources): readonly TraceNic[] {
   const profileOf = byKey(profiles);
-const networkOf = byKey(networks);
-const portOf = byKey(ports);
+  const networkOf = byKey(networks);
+  const portOf = byKey(ports);
   return instances.flatMap((instance) => {
     const { name, namespace = defaultNamespace, uid = '', labels = {} } = instance.metadata;
     const { addresses: shown = [], member, state } = instance.status ?? {};
-    const { devices } = expandPresent(instance, (profile) => profileOf.get(keyBeside(instance, profile)));
+    const { devices } = expandPresent(instance, (profile) =>
+      profileOf.get(keyInNamespaceOf(instance, profile)),
+    );
     return [...devices].flatMap(([device, { nic }]) => {
       const network = nic && networkOf.get(nic.network);
       if (nic === undefined || network === undefined || member === undefined) return [];
       const id = deviceId(uid, device);
-      const port = portOf.get(keyBeside(instance, id));
+      const port = portOf.get(keyInNamespaceOf(instance, id));
       const { acls = [], hwaddr = nicHwaddr(uid, device), ipv4Routes = [], ipv6Routes = [] } = nic;
       const own = shown.filter((one) => one.network === nic.network).map(({ address }) => address);
       const nicInfo: PolicyNic = {

@@ -13,7 +13,7 @@ import { admitDefinition } from './definition.ts';
 import { admitDevices } from './devices.ts';
 import { admitNewSnapshot, admitPlacedInstance } from './early-finalizers.ts';
 import { admitEvacuation } from './evacuation.ts';
-import { admitExcusedSnapshot } from './excused-snapshot.ts';
+import { admitSystemSnapshot } from './system-snapshot.ts';
 import { admitFeatureLevel } from './feature-level.ts';
 import { admitGitRepository } from './git-repository.ts';
 import { admitGuestOS, admitHardwareVersion } from './hardware-version.ts';
@@ -107,7 +107,7 @@ const rules: readonly AdmissionRule[] = [
   admitBackupSchedule,
   admitRestorePoint,
   admitTrashItem,
-  admitExcusedSnapshot,
+  admitSystemSnapshot,
   admitSnapshotSettings,
   admitSpecRestore,
   admitVolumeParts,

@@ -61,7 +61,7 @@ export const admitCapacity: AdmissionRule = ({ kind, place, object, stored, subr
   if (stored === undefined && plural !== profiles.plural) return undefined;
   if (isDeepStrictEqual(pickDemanding(stored), pickDemanding(object))) return undefined;
   const before = viewStore(store);
-const after = viewStore(store, { prefix: kind.prefix, place, object });
+  const after = viewStore(store, { prefix: kind.prefix, place, object });
   const raises = findRaises(listConcerned(before, plural, place), listConcerned(after, plural, place));
   if (raises.length === 0) return undefined;
   const reservations = new Reservations();

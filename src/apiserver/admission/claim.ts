@@ -30,7 +30,7 @@ export const admitClaim: AdmissionRule = ({ kind, place, object, stored, user },
   if (problem !== undefined) throw conflict(kind, place.name, problem);
 
   const claim = findClaim(after);
-const shown = after.status?.claim;
+  const shown = after.status?.claim;
   const isShown = claim?.action === shown?.action && claim?.holder === shown?.holder;
   if (isShown || findOverwrite(after) !== undefined) return undefined;
   const view = viewStore(store);

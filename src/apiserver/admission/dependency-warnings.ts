@@ -93,7 +93,7 @@ function warnOfDeletion(store: StoreReader, { object }: PendingWrite, mayGet: Ma
 
 function warnOfTrash(store: StoreReader, { object }: PendingWrite): readonly string[] {
   const kind = asText(object['kind']);
-const { name } = metadataOf(object);
+  const { name } = metadataOf(object);
   if (kind !== storagePools.kind && kind !== members.kind) return [];
   const { length } = viewStore(store)
     .list(trashItems)

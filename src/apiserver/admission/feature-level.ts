@@ -44,7 +44,7 @@ import { viewStore } from './store-view.ts';
 /** A field's name; `*` for each entry of a map or list; or, as the last step, a pattern of the value or of a map's keys. */
 type PathStep = RegExp | string;
 /** Without a path, the whole kind is new. */
-type Novelty = readonly [level: number, Resource<KubernetesObject>, ...path: PathStep[]];
+type GatedField = readonly [level: number, Resource<KubernetesObject>, ...path: PathStep[]];
 
 /** The level 4 settings in the spec of an instance or a profile. */
 const settings: readonly (readonly PathStep[])[] = [
@@ -104,7 +104,7 @@ const aclRuleFields = [
 const grants = ['gids', 'kernelModules', 'networks', 'rawLxc', 'sysctls', 'uids'];
 
 /** The fields that a member of an earlier release would store but ignore, which would lose data or bypass a limit. */
-export const novelties: readonly Novelty[] = [
+export const gatedFields: readonly GatedField[] = [
   [2, instances, 'spec', 'hold'],
   [2, instances, 'spec', 'application'],
   [2, instances, 'spec', 'rebuildOnImageUpdate'],
@@ -131,7 +131,7 @@ export const novelties: readonly Novelty[] = [
   [4, identities, 'spec', 'certificates'],
   [4, identities, 'spec', 'trustToken'],
   [4, backupRestores],
-  ...ofSchedule.map((field): Novelty => [4, backupSchedules, 'spec', field]),
+  ...ofSchedule.map((field): GatedField => [4, backupSchedules, 'spec', field]),
   [4, members, 'spec', 'evacuation', 'remove'],
   [4, instances, 'spec', 'security', 'idmapSize'],
   [4, profiles, 'spec', 'security', 'idmapSize'],
@@ -147,18 +147,18 @@ export const novelties: readonly Novelty[] = [
   [4, restorePoints],
   [4, notifiers],
   [4, gitRepositories, 'spec', 'hold'],
-  ...rolloutFields.map((field): Novelty => [4, instanceSets, 'spec', field]),
-  ...instanceSettings.map((path): Novelty => [4, instances, 'spec', ...path]),
-  ...instanceSettings.map((path): Novelty => [4, instanceSets, 'spec', 'template', 'spec', ...path]),
-  ...[...settings, ['snapshots']].map((path): Novelty => [4, profiles, 'spec', ...path]),
-  ...grants.map((field): Novelty => [4, clusters, 'spec', 'hostAccess', '*', field]),
+  ...rolloutFields.map((field): GatedField => [4, instanceSets, 'spec', field]),
+  ...instanceSettings.map((path): GatedField => [4, instances, 'spec', ...path]),
+  ...instanceSettings.map((path): GatedField => [4, instanceSets, 'spec', 'template', 'spec', ...path]),
+  ...[...settings, ['snapshots']].map((path): GatedField => [4, profiles, 'spec', ...path]),
+  ...grants.map((field): GatedField => [4, clusters, 'spec', 'hostAccess', '*', field]),
   [4, storagePools, 'spec', 'nfs'],
   [4, networks, 'spec', 'raw'],
   [4, networkForwards, 'spec', 'drainSeconds'],
   [5, networks, 'spec', 'acls', '*', /\//],
   [5, networks, 'spec', 'aclDefaults'],
   [5, networks, 'spec', 'type', /^p2p$/],
-  ...aclRuleFields.map((path): Novelty => [5, networkACLs, 'spec', '*', 'rules', '*', ...path]),
+  ...aclRuleFields.map((path): GatedField => [5, networkACLs, 'spec', '*', 'rules', '*', ...path]),
   [5, networkForwards, 'spec', 'otherPorts'],
   [5, networkForwards, 'spec', 'ports', '*', 'targetAddress'],
   [4, restrictions, 'spec', 'interception'],
@@ -211,7 +211,7 @@ export const novelties: readonly Novelty[] = [
 ];
 
 const noveltiesByPlural = Map.groupBy(
-  novelties.map(([level, resource, ...path]) => ({ level, resource, path })),
+  gatedFields.map(([level, resource, ...path]) => ({ level, resource, path })),
   ({ resource }) => resource.plural,
 );
 

@@ -4,7 +4,7 @@ import { formatBytes, parseBytes } from '../../api/formats/quantity.ts';
 import { profiles } from '../../api/generated/resources.ts';
 import { resourcesOf, type ProfileClaim } from '../quota/compute-ledger.ts';
 import { instancePrefix, limitRangePrefix, profilePrefix } from '../quota/prefixes.ts';
-import { describeWhomToAsk } from '../quota/whom-to-ask.ts';
+import { describeContact } from '../quota/describe-contact.ts';
 import { forbiddenWrite } from '../registry/refusals.ts';
 import { decodeStoredJson } from '../schema/decode-json.ts';
 import { type JsonObject, isJsonObject } from '../../base/json-object.ts';
@@ -57,7 +57,7 @@ function readRanges({ store }: WriteDeps, namespace: string): readonly Range[] {
   return store.range(`${limitRangePrefix}${namespace}/`).entries.flatMap(({ key, value }) => {
     const { spec } = decodeStoredJson(value) as { spec?: { limits?: Limits[] } }; // validated when written
     const name = key.slice(key.lastIndexOf('/') + 1);
-    const whomToAsk = (): string => describeWhomToAsk(store, key, namespace);
+    const whomToAsk = (): string => describeContact(store, key, namespace);
     return (spec?.limits ?? []).map((limits) => ({ name, limits, whomToAsk }));
   });
 }
@@ -103,7 +103,7 @@ function checkBounds(request: AdmissionRequest, ranges: readonly Range[], resour
 
 function findProblems(limits: Limits, name: ResourceName, value: number | undefined): string[] {
   const min = limits['min']?.[name];
-const max = limits['max']?.[name];
+  const max = limits['max']?.[name];
   if (value === undefined) return [];
   const format = name === 'memory' ? formatBytes : String;
   const is = `but limit is ${format(value)}`;

@@ -73,7 +73,7 @@ function evaluateInstance(member: string, stored: JsonObject, object: JsonObject
     return undefined;
   if (valueAt(stored, ['status', 'move', 'to']) !== member) return problem;
   const before = splitProgress(stored);
-const after = splitProgress(object);
+  const after = splitProgress(object);
   const isOwn =
     mayEnterPhase('target', before.phase, after.phase) && isDeepStrictEqual(before.rest, after.rest);
   return isOwn ? undefined : 'the target of a move may report only the progress of its copy';
@@ -83,7 +83,7 @@ function evaluateVolume(member: string, stored: JsonObject, object: JsonObject):
   const problem = evaluatePlaced(member, stored);
   if (problem === undefined || valueAt(stored, ['status', 'move', 'to']) !== member) return problem;
   const before = splitProgress(stored);
-const after = splitProgress(object);
+  const after = splitProgress(object);
   const isOwn =
     before.phase === 'Copying' &&
     (after.phase === 'Copied' || after.phase === 'Failed') &&

@@ -31,7 +31,7 @@ export const admitProfileLimits: AdmissionRule = (request, deps) => {
   )[]; // validated before admission
   if (object === undefined || subresource !== undefined) return undefined;
   const before = stored === undefined ? [] : listProfiles(stored);
-const after = listProfiles(object);
+  const after = listProfiles(object);
   if (isDeepStrictEqual(before, after)) return undefined;
   const { profileLimits: recorded = [], ...status } = object.status ?? {};
   const isOfSet =

@@ -14,7 +14,7 @@ import {
 import { standbyLabel } from '../../api/storage/snapshot-names.ts';
 import type { User } from '../authn/user.ts';
 import { instanceSetPrefix, restrictionPrefix } from '../quota/prefixes.ts';
-import { describeWhomToAsk } from '../quota/whom-to-ask.ts';
+import { describeContact } from '../quota/describe-contact.ts';
 import { forbiddenWrite } from '../registry/refusals.ts';
 import { storageKey } from '../registry/storage-key.ts';
 import { type JsonObject, valueAt } from '../../base/json-object.ts';
@@ -139,7 +139,7 @@ function describeRefusal(
 ): string {
   const told = violations.slice(0, maxReported).map((one) => describeViolation(one, allowed));
   const more = violations.length > maxReported ? ` and ${violations.length - maxReported} more` : '';
-  const whom = describeWhomToAsk(store, keyIn(namespace), namespace);
+  const whom = describeContact(store, keyIn(namespace), namespace);
   return `the Restriction of namespace ${namespace} does not allow ${told.join(', ')}${more}; ${whom}`;
 }
 

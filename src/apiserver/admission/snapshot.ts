@@ -123,7 +123,7 @@ export const admitSnapshotRename: AdmissionRule = (
     checkRight(authorizer, user, { ...named, verb, group: musterGroup, resource: snapshots.plural });
   const key = storageKey(prefix, named);
   const entry = store.get(key);
-const former = viewStore(store).get(snapshots, named);
+  const former = viewStore(store).get(snapshots, named);
   const refuse = (problem: string): Error =>
     invalidObject(kind.served, place.name, [fieldCause.invalid('spec.replaces', name, problem)]);
   if (entry === undefined || former === undefined || !isDeepStrictEqual(former.spec.of, of))

@@ -40,7 +40,7 @@ export function checkStrategy(spec: InstanceSetSpec): readonly StatusCause[] {
     );
   if (malformed.length > 0) return malformed;
   const isNoneDown = isZero(maxUnavailable);
-const hasSurge = !isZero(maxSurge);
+  const hasSurge = !isZero(maxSurge);
   const {
     minReadySeconds = 0,
     progressDeadlineSeconds = defaultDeadlineSeconds,

@@ -62,8 +62,8 @@ export function createAuditLog(options: AuditOptions, { clock, logger, dropped }
     async close() {
       const isFlushed = new AbortController();
       // A hung disk must not keep the member from stopping.
-      const patience = clock.sleep(closeMs, isFlushed.signal).catch(() => undefined);
-      await Promise.race([file.flush(), patience]);
+      const waitLimit = clock.sleep(closeMs, isFlushed.signal).catch(() => undefined);
+      await Promise.race([file.flush(), waitLimit]);
       isFlushed.abort();
     },
   };

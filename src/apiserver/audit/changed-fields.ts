@@ -35,7 +35,7 @@ function compare(before: unknown, after: unknown, path: string): readonly string
   if (bookkeeping.has(path) || isDeepStrictEqual(before, after)) return [];
   if (![before, after].every((one) => one === undefined || isJsonObject(one))) return [path];
   const was = new Map(Object.entries(asObject(before)));
-const is = new Map(Object.entries(asObject(after)));
+  const is = new Map(Object.entries(asObject(after)));
   const keys = new Set([...was.keys(), ...is.keys()]);
   // An empty object was added or removed.
   if (keys.size === 0) return [path];

@@ -26,7 +26,7 @@ export function listDependents(
   for (const owner of deleted)
     for (const key of ownership?.dependentsOf(owner) ?? []) {
       const kind = kinds.find(({ prefix }) => key.startsWith(prefix));
-const entry = store.get(key);
+      const entry = store.get(key);
       if (kind === undefined || entry === undefined) continue;
       const object = kind.codec.decode(entry);
       const metadata = metadataOf(object);

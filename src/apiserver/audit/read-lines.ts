@@ -43,7 +43,7 @@ export async function readLines(
     changedMs + slackMs >= sinceMs || at === files.length - 1;
   const index = known < 0 ? files.findIndex(isWanted) : known;
   const current = files[index];
-const next = files[index + 1];
+  const next = files[index + 1];
   if (current === undefined) return { lines: [], cursor, hasMore: false, tornCount: 0, hasGap: false };
   const start = known < 0 ? 0 : offset;
   const bytes = await readAt(current.file, start, windowBytes);

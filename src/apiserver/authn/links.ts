@@ -35,7 +35,7 @@ export function createLinks(store: StoreReader): Links {
   const read = new Map<string, { readonly revisions: string; readonly known: KnownLink | undefined }>();
   const find: Links['find'] = (name) => {
     const link = store.get(linkPrefix + name);
-const record = store.get(recordKeyOf(name));
+    const record = store.get(recordKeyOf(name));
     if (link === undefined || record === undefined) return void read.delete(name);
     const revisions = `${link.revision} ${record.revision}`;
     if (read.get(name)?.revisions !== revisions)

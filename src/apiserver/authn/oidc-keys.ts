@@ -19,7 +19,7 @@ export function createKeyCache({ fetchKeys, clock, onStale }: KeyCacheDeps): JWT
   let keys: JWTVerifyGetKey | undefined;
   let pending: Promise<JWTVerifyGetKey> | undefined;
   let fetchedAtMs = -Infinity;
-let triedAtMs = -Infinity;
+  let triedAtMs = -Infinity;
   // Uses the absolute difference, because the wall clock can be set back.
   const isOlder = (atMs: number, limitMs: number): boolean => Math.abs(clock.now() - atMs) >= limitMs;
 

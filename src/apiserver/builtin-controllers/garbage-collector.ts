@@ -72,7 +72,7 @@ function isRightTo(owner: StoredObject, dependent: StoredObject): boolean {
 async function settleDependent(context: ControllerContext, dependent: StoredObject): Promise<void> {
   const owners = ownersOf(dependent.object);
   const { namespace, deletionTimestamp } = metadataOf(dependent.object);
-  const fates = owners.map((reference) => findFate(context, reference, namespace));
+  const fates = owners.map((reference) => findOwnerState(context, reference, namespace));
   if (deletionTimestamp !== undefined || fates.every((fate) => fate === 'there')) {
     context.index.acquit(dependent.entry.key);
   } else if (fates.every((fate) => fate === 'gone')) {
@@ -83,7 +83,7 @@ async function settleDependent(context: ControllerContext, dependent: StoredObje
 }
 
 /** An owner of a kind that is not served cannot be looked up. It counts as alive, because a deletion cannot be undone. */
-export function findFate(
+export function findOwnerState(
   { registry, store }: Pick<ControllerContext, 'registry' | 'store'>,
   { apiVersion, kind, name, uid }: OwnerReference,
   namespace: string | undefined,

@@ -102,7 +102,7 @@ export class Checker implements MacroChecker {
   join(left: CelType, right: CelType): CelType | undefined {
     if (!this.#unify(left, right)) return undefined;
     const a = this.resolve(left);
-const b = this.resolve(right);
+    const b = this.resolve(right);
     if (isDyn(a) || isDyn(b)) return celTypes.dyn;
     return a.kind === 'basic' && a.name === 'null_type' ? b : a;
   }
@@ -265,10 +265,10 @@ const b = this.resolve(right);
 
   #checkMap({ entries }: Kind<'map'>, variables: Variables): TypedNode {
     let key = this.fresh();
-let value = this.fresh();
+    let value = this.fresh();
     const checked = entries.map((entry) => {
       const keyNode = this.check(entry.key, variables);
-const valueNode = this.check(entry.value, variables);
+      const valueNode = this.check(entry.value, variables);
       key = this.#joinItem(entry.key, key, keyNode.type);
       value = this.#joinItem(entry.value, value, this.#itemOf(valueNode.type, entry.isOptional, entry.value));
       return { key: keyNode, value: valueNode, isOptional: entry.isOptional };
@@ -289,14 +289,14 @@ const valueNode = this.check(entry.value, variables);
     if (joined !== undefined) return joined;
     if (this.#allowsMixed) return celTypes.dyn;
     const wanted = formatType(this.resolve(known));
-const given = formatType(this.resolve(found));
+    const given = formatType(this.resolve(found));
     throw this.refuse(place, `expected type '${wanted}' but found '${given}'`);
   }
 
   #checkConditional(expression: Kind<'conditional'>, variables: Variables): TypedNode {
     const condition = this.checkAs(expression.condition, celTypes.bool, variables, { kind: '' });
     const yes = this.check(expression.yes, variables);
-const no = this.check(expression.no, variables);
+    const no = this.check(expression.no, variables);
     const type = this.join(yes.type, no.type);
     if (type !== undefined) return { kind: 'conditional', type, condition, yes, no };
     const types = [condition, yes, no].map((node) => this.resolve(node.type));

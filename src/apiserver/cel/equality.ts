@@ -65,7 +65,7 @@ function isEqualMap(left: CelMap, right: CelMap): boolean {
   if (left.size !== right.size) return false;
   for (const key of left.keys()) {
     const one = left.get(key);
-const other = right.get(key);
+    const other = right.get(key);
     if (one === undefined || other === undefined || !isEqual(one, other)) return false;
   }
   return true;
@@ -74,7 +74,7 @@ const other = right.get(key);
 /** Undefined unless both are numbers; NaN when they have no order. */
 export function compareNumbers(left: CelValue, right: CelValue): number | undefined {
   const a = numberOf(left);
-const b = numberOf(right);
+  const b = numberOf(right);
   if (a === undefined || b === undefined) return undefined;
   if (Number.isNaN(a) || Number.isNaN(b)) return Number.NaN;
   // JavaScript compares a bigint with a number exactly.
@@ -135,7 +135,7 @@ export function concatLists(left: List, right: List): List {
     return key;
   });
   const inLeft = new ItemIndex(left.map(identity));
-const inRight = new ItemIndex(keys);
+  const inRight = new ItemIndex(keys);
   const kept = left.map((item) => {
     const twin = inRight.find(identity(item));
     return twin === undefined ? item : (byIdentity.get(twin) ?? item);

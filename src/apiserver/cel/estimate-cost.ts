@@ -59,7 +59,7 @@ function estimate(node: TypedNode, known: Known): Estimate {
     }
     case 'index': {
       const operand = estimate(node.operand, known);
-const key = estimate(node.key, known);
+      const key = estimate(node.key, known);
       return ofType(itemTypeOf(operand.type) ?? node.type, operand.cost + key.cost + 1);
     }
     case 'call':
@@ -77,7 +77,7 @@ const key = estimate(node.key, known);
       return ofType(node.type, sumCost([estimate(node.left, known), estimate(node.right, known)]));
     case 'conditional': {
       const yes = estimate(node.yes, known);
-const no = estimate(node.no, known);
+      const no = estimate(node.no, known);
       const larger = yes.size >= no.size ? yes : no;
       return { ...larger, cost: estimate(node.condition, known).cost + Math.max(yes.cost, no.cost) };
     }

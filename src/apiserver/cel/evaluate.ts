@@ -149,7 +149,7 @@ function evaluateMap({ entries }: Kind<'map'>, scope: Scope | undefined, budget:
   const seen = new Set<string>();
   const found = entries.flatMap(({ key: keyNode, value: valueNode, isOptional }) => {
     const key = evaluate(keyNode, scope, budget);
-const value = evaluate(valueNode, scope, budget);
+    const value = evaluate(valueNode, scope, budget);
     const text = keyText(key);
     if (text === 'x' || typeof key === 'number') throw new CelEvaluationError('unsupported key type');
     if (seen.has(text)) throw new CelEvaluationError(`Failed with repeated key: ${text.slice(1)}`);

@@ -6,7 +6,7 @@ export type Bindings = ReadonlyMap<string, CelType>;
 /** Returns the bindings under which `given` is assignable to `wanted`, or undefined if there are none. */
 export function assign(bindings: Bindings, wanted: CelType, given: CelType): Bindings | undefined {
   const left = lookUp(bindings, wanted);
-const right = lookUp(bindings, given);
+  const right = lookUp(bindings, given);
   if (right.kind === 'variable') return bind(bindings, right.name, left);
   if (left.kind === 'variable') return bind(bindings, left.name, right);
   if (isDyn(left) || isDyn(right)) return bindings;

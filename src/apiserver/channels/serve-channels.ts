@@ -2,7 +2,7 @@ import type { WebSocket } from 'ws';
 import { channels } from '../../api/formats/channels.ts';
 import type { Clock } from '../../base/clock.ts';
 import { untilWritten } from '../../base/until-written.ts';
-import { askMeanwhile } from './ask-meanwhile.ts';
+import { startKeepalive } from './keepalive.ts';
 import { isTrue } from '../http/request-info.ts';
 import { resizeProgram, showProgram, type ServedProgram } from './served-program.ts';
 import { takeWebSocket, type UpgradeRequest } from './take-connection.ts';
@@ -84,7 +84,7 @@ function feed(socket: WebSocket, program: ServedProgram, { query, clock }: Chann
   if (!isTrue(query.get('stdin'))) end();
   // Ping even if reading was paused only briefly: the client's pings queue behind its input, so it would time out.
   let hasPaused = false;
-  const stopAsking = askMeanwhile(clock, () => {
+  const stopAsking = startKeepalive(clock, () => {
     if (hasPaused) socket.ping();
     hasPaused = socket.isPaused;
   });

@@ -26,7 +26,7 @@ export async function readBody({ request, signal, log, body, clock }: Exchange):
   const end = (): void => {
     resolve(undefined);
   };
-  const cancelPatience = clock.after(withinMs, () => reject(tooSlow(withinMs)));
+  const cancelTimeout = clock.after(withinMs, () => reject(tooSlow(withinMs)));
   signal.addEventListener('abort', stop, { once: true });
   // Not an async iterator, because abandoning one destroys the connection before the error response is sent.
   request.on('data', take).once('end', end).once('error', reject).once('close', stop);
@@ -37,7 +37,7 @@ export async function readBody({ request, signal, log, body, clock }: Exchange):
     if (log.keepsBody === true) log.requestBody = whole;
     return whole;
   } finally {
-    cancelPatience();
+    cancelTimeout();
     signal.removeEventListener('abort', stop);
     request.off('data', take).off('end', end).off('error', reject).off('close', stop);
   }

@@ -94,7 +94,7 @@ function passOn(
 function readFilter(deps: AuditQueryDeps, question: Question): AuditFilter {
   const { parameters, namespace } = question;
   const kind = parameters.get('kind');
-const since = parameters.get('since');
+  const since = parameters.get('since');
   const sinceMs = since === null ? 0 : Date.parse(since);
   if (Number.isNaN(sinceMs))
     throw apiError('BadRequest', 'since must be a time such as 2027-01-31T12:00:00Z');

@@ -14,7 +14,7 @@ import { compareUse, type CountedWrite, type Difference } from './evaluate-write
 import { buildStatus, formatUse, type Quota, type QuotaLimit, type Quotas } from './quotas.ts';
 import { imagePrefix, quotaPrefix, restrictionPrefix, snapshotPrefix } from './prefixes.ts';
 import { findOriginSize } from './origin-size.ts';
-import { describeWhomToAsk } from './whom-to-ask.ts';
+import { describeContact } from './describe-contact.ts';
 import { abandonsRename, beginsRename } from './rename-allowance.ts';
 
 interface QuotaDeps {
@@ -51,7 +51,9 @@ export async function commitWithinQuotas(
   }
   const first = evaluate(deps, counted);
   if (first.refusal === undefined && first.companions.length === 0) return commitWrite(deps, write, signal);
-  return deps.quotas.inTurn(counted.place.namespace, () => commitCounted(deps, { write, counted }, signal));
+  return deps.quotas.withVolumeLock(counted.place.namespace, () =>
+    commitCounted(deps, { write, counted }, signal),
+  );
 }
 
 async function commitCounted(
@@ -133,7 +135,7 @@ function evaluate({ quotas, store }: QuotaDeps, write: CountedWrite): Judgement 
     const { key, revision } = quota.entry;
     const problem = findProblem(quota, write, findings, beginsRename(write, store));
     if (problem !== undefined) {
-      const whole = `${problem}; ${describeWhomToAsk(store, key, quota.namespace)}`;
+      const whole = `${problem}; ${describeContact(store, key, quota.namespace)}`;
       const isUnlimited = findings.some((one) => one.isUnlimited);
       const cause = isUnlimited ? { reason: limitRequiredCause, message: problem } : undefined;
       return { ...judgement, refusal: forbiddenWrite(write.kind, write.place.name, whole, cause) };

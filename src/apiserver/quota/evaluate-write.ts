@@ -95,7 +95,7 @@ function compareCompute(
   const ledger = usage.computeOf(namespace);
   const change = { kind: claims, name, claim };
   const total = ledger.total;
-const after = ledger.totalWith(change);
+  const after = ledger.totalWith(change);
   return {
     before,
     after: before + after[resource] - total[resource],

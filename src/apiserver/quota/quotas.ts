@@ -1,5 +1,5 @@
 import { formatBytes } from '../../api/formats/quantity.ts';
-import { Turns } from '../../base/turns.ts';
+import { KeyedMutex } from '../../base/keyed-mutex.ts';
 import type { Store, StoredEntry } from '../../consensus/store/store.ts';
 import { followEntries } from '../registry/follow-prefix.ts';
 import { decodeStoredJson } from '../schema/decode-json.ts';
@@ -31,13 +31,13 @@ export interface Quotas {
   list(): Iterable<Quota>;
   readonly usage: UsageIndex;
   /** Serializes the counted writes of a namespace, which would otherwise conflict. */
-  inTurn<T>(namespace: string, task: () => Promise<T>): Promise<T>;
+  withVolumeLock<T>(namespace: string, task: () => Promise<T>): Promise<T>;
   close(): void;
 }
 
 export function createQuotas(store: Store): Quotas {
   const known = new Map<string, Map<string, Quota>>();
-  const turns = new Turns();
+  const turns = new KeyedMutex();
   let usage: UsageIndex | undefined;
   const put = (key: string, entry: StoredEntry | undefined): void => {
     const [namespace = '', name = ''] = key.slice(quotaPrefix.length).split('/');
@@ -59,7 +59,7 @@ export function createQuotas(store: Store): Quotas {
     get usage() {
       return (usage ??= createUsageIndex(store));
     },
-    inTurn: (namespace, task) => turns.run(namespace, task),
+    withVolumeLock: (namespace, task) => turns.run(namespace, task),
     close() {
       close();
       usage?.close();

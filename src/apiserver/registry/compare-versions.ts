@@ -7,7 +7,7 @@ const ranks = new Map([
 /** Sorts API versions in kubectl's order of preference: v2, v1, v2beta1, v1beta2, v1alpha1. Names of other forms come last. */
 export function compareVersions(left: string, right: string): number {
   const a = weigh(left);
-const b = weigh(right);
+  const b = weigh(right);
   if (a === undefined || b === undefined) {
     if (a === b) return left < right ? -1 : Number(left > right);
     return a === undefined ? 1 : -1;

@@ -45,8 +45,8 @@ interface Size {
 function measure(root: unknown): Size {
   const waiting = [{ value: root, chars: 0 }];
   let count = 0;
-let pathChars = 0;
-let valuesInKeys = 0;
+  let pathChars = 0;
+  let valuesInKeys = 0;
   for (let next = waiting.pop(); next !== undefined && count <= maxFields; next = waiting.pop()) {
     const { value } = next;
     if (typeof value !== 'object' || value === null) continue;

@@ -73,7 +73,7 @@ export function createObjectCodec(schema: KindSchema, versions: CodecVersions): 
       const { value, revision } = entry;
       const [from, to] = (places.owners ??= findOwners(value, places.metadataAt));
       const head = value.subarray(0, places.metadataAt);
-const before = value.subarray(places.metadataAt, from);
+      const before = value.subarray(places.metadataAt, from);
       return [head, versionMember(revision), before, value.subarray(to)];
     },
     metadataPieces(entry) {

@@ -114,7 +114,7 @@ function readAttributes(
   const attributes = isJsonObject(resource) ? resource : {};
   const given = namespace ?? asText(attributes['namespace']);
   const name = asText(attributes['name']);
-const subresource = asText(attributes['subresource']);
+  const subresource = asText(attributes['subresource']);
   return {
     verb: asText(attributes['verb']),
     group: asText(attributes['group']),

@@ -42,7 +42,7 @@ export function validateMetaMaps(metadata: JsonObject, path = 'metadata'): Statu
 export function validateObjectMetaUpdate(metadata: JsonObject, stored: JsonObject): StatusCause[] {
   const fixed = ['name', 'namespace', 'uid'].filter((key) => {
     const before = ownProperty(stored, key);
-const after = ownProperty(metadata, key);
+    const after = ownProperty(metadata, key);
     return before !== undefined && after !== before;
   });
   return [

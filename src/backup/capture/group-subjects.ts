@@ -2,7 +2,7 @@ import type { Instance } from '../../api/generated/instance.ts';
 import type { Profile } from '../../api/generated/profile.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
 import { expandPresent } from '../../api/instance/expand-instance.ts';
-import { keyBeside, keyOf } from '../../api/resource.ts';
+import { keyInNamespaceOf, keyOf } from '../../api/resource.ts';
 import type { Wanted } from '../list-wanted.ts';
 
 /** Instances and volumes of one namespace and one member, which are captured at one moment. */
@@ -51,11 +51,13 @@ function listAttachments({ instances, volumes, profiles }: Objects): readonly At
   const volumesByKey = new Map(volumes.map((one) => [keyOf(one), one]));
   const profilesByKey = new Map(profiles.map((one) => [keyOf(one), one]));
   return instances.flatMap((instance) => {
-    const { devices } = expandPresent(instance, (name) => profilesByKey.get(keyBeside(instance, name)));
+    const { devices } = expandPresent(instance, (name) =>
+      profilesByKey.get(keyInNamespaceOf(instance, name)),
+    );
     const written = [...devices.values()].flatMap(({ disk }) =>
       disk?.volume === undefined || disk.readOnly === true
         ? []
-        : (volumesByKey.get(keyBeside(instance, disk.volume)) ?? []),
+        : (volumesByKey.get(keyInNamespaceOf(instance, disk.volume)) ?? []),
     );
     return [...new Set(written)]
       .filter(({ status }) => status?.member === instance.status?.member)
@@ -73,7 +75,7 @@ function connect(subjects: Group, attachments: readonly Attachment[]): readonly 
   };
   for (const [instance, volume] of attachments) {
     const from = findRoot(instance);
-const to = findRoot(volume);
+    const to = findRoot(volume);
     if (from !== to) parents.set(from, to);
   }
   return [...Map.groupBy(subjects, ({ uid }) => findRoot(uid)).values()];

@@ -3,7 +3,7 @@ import { isApiError } from '../../api/api-error.ts';
 import type { BackupSchedule, BackupScheduleStatus } from '../../api/generated/backup-schedule.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import { backupSchedules as resource, members } from '../../api/generated/resources.ts';
-import { isUnheard } from '../../api/healing/is-unheard.ts';
+import { isMemberOffline } from '../../api/healing/is-member-offline.ts';
 import { orderBootDependencies } from '../../api/instance/boot-dependencies.ts';
 import { describeError } from '../../base/describe-error.ts';
 import { briefLine } from '../../base/plain-line.ts';
@@ -14,7 +14,7 @@ import { differsIn } from '../../runtime/what-changed.ts';
 import { createWorkQueue, type WorkResult } from '../../runtime/work-queue.ts';
 import { openPlace, openPlacedBackup } from '../open-place.ts';
 import type { BackupDeps } from '../reconcile-backups.ts';
-import { whileMoving } from '../while-moving.ts';
+import { withIdleTimeout } from '../idle-timeout.ts';
 import { drillInstance } from './drill-instance.ts';
 import { deleteDrillNamespaces, removeDrillNamespaces } from './drill-namespaces.ts';
 import {
@@ -109,7 +109,8 @@ async function cleanUpIfOffline(
 ): Promise<WorkResult | undefined> {
   if (status?.drill?.running === undefined) return undefined;
   const member = await deps.clusterApi.get(members, { name: spec.member ?? '' }, signal);
-  if (member === undefined || isUnheard(member)) await deleteDrillNamespaces(deps, metadata.name, signal);
+  if (member === undefined || isMemberOffline(member))
+    await deleteDrillNamespaces(deps, metadata.name, signal);
   return { recheckMs: memberCheckMs };
 }
 
@@ -159,7 +160,7 @@ async function run(
 }
 
 function listInstances(deps: BackupDeps, stored: BackupSchedule, backup: string, signal: AbortSignal) {
-  return whileMoving(
+  return withIdleTimeout(
     deps.clock,
     async (_moved, until) => {
       const { index } = await openPlacedBackup(await openPlace(deps, stored, until), backup, until);

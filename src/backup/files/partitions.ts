@@ -34,13 +34,13 @@ type Sectors = readonly [first: number, count: number];
 
 async function readGpt(read: ReadAt, header: Buffer): Promise<readonly Sectors[]> {
   const table = Number(header.readBigUInt64LE(72));
-const count = header.readUInt32LE(80);
-const entryBytes = header.readUInt32LE(84);
+  const count = header.readUInt32LE(80);
+  const entryBytes = header.readUInt32LE(84);
   const found: Sectors[] = [];
   for (let index = 0; index < Math.min(count, maxGptEntries); index += 1) {
     const entry = await read(table * sectorBytes + index * entryBytes, 48);
     const first = Number(entry.readBigUInt64LE(32));
-const last = Number(entry.readBigUInt64LE(40));
+    const last = Number(entry.readBigUInt64LE(40));
     found.push([first, last - first + 1]);
   }
   return found;

@@ -67,7 +67,7 @@ async function launchJailed(
   const home = await mkdtemp(join(workDirectory ?? tmpdir(), 'muster-restic-'));
   stack.defer(() => rm(home, { recursive: true, force: true }));
   const etc = join(home, 'etc');
-const disk = join(workDirectory ?? home, 'cache');
+  const disk = join(workDirectory ?? home, 'cache');
   for (const path of [etc, disk]) await mkdir(path, { recursive: true, mode: 0o700 });
   const passwordFile = join(etc, 'password');
   await writeFile(passwordFile, password, { mode: 0o600 });

@@ -62,7 +62,7 @@ function toSubnets({ bits, first, last }: AddressRange): string[] {
   const subnets: string[] = [];
   for (let next = first; next <= last;) {
     let prefix: number = bits;
-let size = 1n;
+    let size = 1n;
     while (next % (size * 2n) === 0n && next + size * 2n - 1n <= last)
       [prefix, size] = [prefix - 1, size * 2n];
     const bytes = Buffer.from(next.toString(16).padStart(bits / 4, '0'), 'hex');

@@ -35,7 +35,7 @@ export async function readLayout(
 
 function check(sizeBytes: number, extents: readonly Extent[], storedBytes: number): Layout {
   let end = 0;
-let sum = 0;
+  let sum = 0;
   for (const { at, lengthBytes } of extents) {
     if (at < end || lengthBytes < 0) throw damaged('the parts of a sparse file overlap');
     end = at + lengthBytes;
@@ -60,7 +60,7 @@ async function readGnuMap(reader: ByteReader, header: Buffer): Promise<readonly 
 async function readPaxMap(reader: ByteReader): Promise<{ extents: readonly Extent[]; mapBytes: number }> {
   const numbers: number[] = [];
   let rest = '';
-let mapBytes = 0;
+  let mapBytes = 0;
   while (numbers.length < 1 + 2 * (numbers[0] ?? 0)) {
     if ((numbers[0] ?? 0) > maxExtents) throw new Error(`a sparse file has more than ${maxExtents} parts`);
     if (rest.length > 20) throw damaged('the map of a sparse file is truncated');

@@ -66,7 +66,7 @@ export async function takeSocket(
   { to, undo = false }: { readonly to: string; readonly undo?: boolean },
 ): Promise<void> {
   const file = path.resolve(directory, 'unix.socket');
-const target = path.resolve(to);
+  const target = path.resolve(to);
   const isLinked = (await readlink(file).catch(() => undefined)) === target;
   if (undo) {
     if (!isLinked) throw new UsageError(`${file} is not a link to ${target}`);

@@ -7,12 +7,12 @@ import { findAddress } from './find-daemon.ts';
 import { findObstacle } from './find-obstacle.ts';
 import { formatPlan, listLeft } from './format-plan.ts';
 import { giveBack } from './give-back.ts';
-import { giveBackBridge, handOverBridge } from './hand-over-bridge.ts';
+import { returnBridge, handOverBridge } from './hand-over-bridge.ts';
 import { readKept } from './kept-config.ts';
 import { LxdApi } from './lxd-api.ts';
 import { isOurs, stageOf, type Stage } from './marks.ts';
 import { createNames, parseMapFlags } from './names.ts';
-import { findAdopted, requireNameFree, setStage, requireNoTwin } from './new-side.ts';
+import { findAdopted, requireNameFree, setStage, requireNoAdoptedCopy } from './new-side.ts';
 import { keepServerId } from './old-side.ts';
 import { withAdoption, type AdoptFlags, type Adoption } from './open-adoption.ts';
 import { planAdoption, withNeeds } from './plan-adoption.ts';
@@ -103,7 +103,7 @@ export function undo(
             console.error(`${describeGroup(group)}: not adopted; there is nothing to undo`);
           return;
         }
-        for (const instance of group.instances) await requireNoTwin(adoption, instance);
+        for (const instance of group.instances) await requireNoAdoptedCopy(adoption, instance);
         requireOldBridges(adoption, group);
         await giveBack(adoption, group);
         console.error(
@@ -159,7 +159,7 @@ export function takeNetwork(
       await addHostGrants(adoption, grants);
     }
     await keepServerId(adoption);
-    await (flags.undo === true ? giveBackBridge : handOverBridge)(adoption, bridge);
+    await (flags.undo === true ? returnBridge : handOverBridge)(adoption, bridge);
     console.error(
       `the instances of ${name} are on network ${(flags.undo === true ? bridge.borrowed : bridge.own).object.metadata.name}`,
     );
@@ -218,7 +218,7 @@ async function keepUntaken(adoption: Adoption, groups: readonly Group[]): Promis
  */
 async function wasDeleted(adoption: Adoption, { instances }: Group): Promise<boolean> {
   const parked = instances.filter(({ original }) => readKept(original) !== undefined);
-  for (const instance of parked) await requireNoTwin(adoption, instance);
+  for (const instance of parked) await requireNoAdoptedCopy(adoption, instance);
   return (await readStages(adoption, parked)).includes(undefined);
 }
 

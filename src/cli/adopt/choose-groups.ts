@@ -67,7 +67,7 @@ function formGroups({ instances, volumes }: Plan): readonly Group[] {
   const groups: Group[] = [];
   for (const first of left) {
     const together = new Set([first]);
-const used = new Set<PlannedVolume>();
+    const used = new Set<PlannedVolume>();
     for (const one of together) {
       left.delete(one);
       const fresh = one.volumes.filter((volume) => !used.has(volume));

@@ -2,7 +2,7 @@ import { isApplication } from '../../lxd/translate-instance.ts';
 import { describeDisk, type Group } from './choose-groups.ts';
 import { chooseWay } from './locate-original.ts';
 import type { Adoption } from './open-adoption.ts';
-import { listUnearnedSysctls } from './plan-host-access.ts';
+import { listHostWideSysctls } from './plan-host-access.ts';
 import type { PlannedInstance, PlannedVolume } from './plan.ts';
 import { defaultProject } from './read-inventory.ts';
 
@@ -20,7 +20,7 @@ export function findObstacle(sides: Sides, group: Group): string | undefined {
 function evaluateInstance(instance: PlannedInstance): string | undefined {
   if (instance.original.ephemeral === true)
     return `${describeDisk(instance)} is ephemeral, and a stop would delete it; change that with "lxc config edit"`;
-  const [sysctl] = listUnearnedSysctls(instance);
+  const [sysctl] = listHostWideSysctls(instance);
   if (sysctl !== undefined)
     return `${describeDisk(instance)} is unprivileged and has linux.sysctl.${sysctl}, which Muster would set for the whole host; unset it in the source first`;
   return isApplication(instance.original)

@@ -33,7 +33,7 @@ export async function handOverBridge(adoption: Adoption, bridge: PlannedBridge):
     await takeSubnet(adoption, bridge, old);
   } catch (error) {
     console.error(`${describeError(error)}; rolling back`);
-    await giveBackBridge({ ...adoption, signal: adoption.lasting }, bridge);
+    await returnBridge({ ...adoption, signal: adoption.lasting }, bridge);
     throw new Error(`${bridge.name} was not adopted`);
   }
   await resumeUsers(adoption);
@@ -46,7 +46,7 @@ export async function handOverBridge(adoption: Adoption, bridge: PlannedBridge):
 async function takeSubnet(adoption: Adoption, bridge: PlannedBridge, old: LxdNetwork): Promise<void> {
   const { clusterApi, signal } = adoption;
   const from = bridge.borrowed.object.metadata.name;
-const to = bridge.own.object.metadata.name;
+  const to = bridge.own.object.metadata.name;
   await pauseUsers(adoption, from, true);
   const emptied = Object.fromEntries(
     Object.keys(old.config ?? {})
@@ -67,9 +67,9 @@ const to = bridge.own.object.metadata.name;
   await replug(adoption, from, to);
 }
 
-export async function giveBackBridge(adoption: Adoption, bridge: PlannedBridge): Promise<void> {
+export async function returnBridge(adoption: Adoption, bridge: PlannedBridge): Promise<void> {
   const from = bridge.own.object.metadata.name;
-const to = bridge.borrowed.object.metadata.name;
+  const to = bridge.borrowed.object.metadata.name;
   const strangers = (await listUsers(adoption, from, false)).filter(
     ({ metadata }) => metadata.labels?.[sourceLabel] !== adoption.inventory.server.id,
   );

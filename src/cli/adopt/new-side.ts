@@ -123,7 +123,7 @@ async function findSize(
 }
 
 /** Throws if the original was adopted under another name and renamed since. It must not run beside its adopted copy. */
-export async function requireNoTwin(adoption: Adoption, instance: PlannedInstance): Promise<void> {
+export async function requireNoAdoptedCopy(adoption: Adoption, instance: PlannedInstance): Promise<void> {
   if (readKept(instance.original) === undefined || (await findAdopted(adoption, instance)) !== undefined)
     return;
   const { items } = await adoption.clusterApi.list(instances, {}, adoption.signal);

@@ -11,7 +11,7 @@ import { createNames, formatOldName, parseMapFlags, type NameOf } from './names.
 import { planAdoption } from './plan-adoption.ts';
 import type { Plan } from './plan.ts';
 import { readInventory, type Inventory } from './read-inventory.ts';
-import { recallNames } from './recall-names.ts';
+import { recoverAdoptedNames } from './recover-names.ts';
 
 export interface AdoptFlags extends SourceFlags {
   readonly map: readonly string[];
@@ -46,7 +46,7 @@ export async function withAdoption(
     'socket' in address
       ? { daemon: await findLocalDaemon(address.socket, server.pid), member: await findOwnMember(connection) }
       : undefined;
-  const chosen = await recallNames(connection, inventory, asked);
+  const chosen = await recoverAdoptedNames(connection, inventory, asked);
   if (here !== undefined) chosen.set(formatOldName({ kind: 'member', name: server.name }), here.member);
   const borrowsBridges = here !== undefined;
   const nameOf = createNames(inventory, chosen, borrowsBridges);

@@ -66,7 +66,7 @@ export function planHostAccess(instance: PlannedInstance): HostGrant | undefined
  * Returns the host-wide sysctls that an unprivileged instance requests. In LXD they have no effect, because the kernel refuses
  * them, but in Muster the host's root would apply them.
  */
-export function listUnearnedSysctls(instance: PlannedInstance): readonly string[] {
+export function listHostWideSysctls(instance: PlannedInstance): readonly string[] {
   const { linux, security } = expandPlanned(instance);
   return security.privileged === true ? [] : listHostSysctls(linux);
 }

@@ -27,7 +27,7 @@ export async function listMissingSnapshots(
   for (const [index, fitted] of fitSnapshots(originals, systemClock.now()).snapshots.entries()) {
     const named = nameSnapshotOf(disk, fitted.name);
     const known = await clusterApi.get(snapshots, named, signal);
-const original = (originals[index]) ?? { name: '' };
+    const original = originals[index] ?? { name: '' };
     // Handle the Snapshots that a killed run left. Delete one that awaits an export, which would never finish. Wait for any
     // other, because the disk must not change while it is pending.
     if (known?.spec.image !== undefined && known.status?.takenAt === undefined)

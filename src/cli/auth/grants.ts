@@ -24,7 +24,7 @@ export async function grantRole(
 ): Promise<void> {
   const { clusterApi, signal } = connection;
   const subject = parseSubject(who);
-const scope = readScope(connection, flags);
+  const scope = readScope(connection, flags);
   const roleRef = findRole(word, scope);
   const { namespace, instance } = scope;
   const place = {
@@ -78,7 +78,7 @@ export async function revoke(
   const { clusterApi, signal } = connection;
   const scope = readScope(connection, flags);
   const named = formatSubject(parseSubject(who));
-const role = findRole(word, scope);
+  const role = findRole(word, scope);
   const { namespace } = scope;
   const resource = namespace === undefined ? clusterRoleBindings : roleBindings;
   const { items } = await clusterApi.list(resource, namespace === undefined ? {} : { namespace }, signal);

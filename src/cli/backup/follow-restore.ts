@@ -59,7 +59,7 @@ export async function followRestore(
   const namespace = spec.to?.namespace ?? spec.of?.namespace ?? systemNamespace;
   const items = new Map(backup.index.items.map((item) => [item.uid, item]));
   const printed = new Set<string>();
-const sent = new Set<string>();
+  const sent = new Set<string>();
   const print = (line: string): void => {
     if (!printed.has(line)) console.error(line);
     printed.add(line);

@@ -6,7 +6,7 @@ import { namespaces, secrets } from '../../api/builtin.ts';
 import { describeLockPeriod } from '../../api/cluster/backup.ts';
 import type { BackupSchedule } from '../../api/generated/backup-schedule.ts';
 import { backupSchedules, members } from '../../api/generated/resources.ts';
-import { isUnheard } from '../../api/healing/is-unheard.ts';
+import { isMemberOffline } from '../../api/healing/is-member-offline.ts';
 import { systemNamespace } from '../../api/names.ts';
 import { createKeyText, parseKey } from '../../backup/encryption.ts';
 import { readBucketAccess } from '../../backup/open-backup-store.ts';
@@ -204,7 +204,7 @@ export function createOnlineCheck(
   return atMostEvery(systemClock, 3_000, async (member: string | undefined) => {
     if (
       member !== undefined &&
-      isUnheard(await retryDuringElection(() => getMember(clusterApi, member, signal)))
+      isMemberOffline(await retryDuringElection(() => getMember(clusterApi, member, signal)))
     )
       throw new Error(`member ${member} is offline; the ${work} runs when it is back`);
   });

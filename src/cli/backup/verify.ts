@@ -2,7 +2,7 @@ import { humanizeBytes } from '../../api/formats/quantity.ts';
 import { nameSubject, type StoredFile } from '../../backup/backup-index.ts';
 import { openBackup, type BackupChoice } from '../../backup/open-backup.ts';
 import type { Repository } from '../../backup/restic/repository.ts';
-import { whileMoving } from '../../backup/while-moving.ts';
+import { withIdleTimeout } from '../../backup/idle-timeout.ts';
 import { systemClock } from '../../base/clock.ts';
 import { describeError } from '../../base/describe-error.ts';
 import { openQuietProgress } from '../shared/progress-line.ts';
@@ -31,7 +31,7 @@ export async function verifyBackup(place: string, choice: BackupChoice): Promise
   // restic's check reads each byte once. Files are read one by one only after damage, to name the affected ones.
   for (const [at, file] of label.repository !== undefined && damage === undefined ? [] : files.entries()) {
     line.show(`${Math.floor((100 * at) / files.length)} %, ${file.what}`);
-    await whileMoving(systemClock, (moved, until) => directory.check(file, until, moved), signal).catch(
+    await withIdleTimeout(systemClock, (moved, until) => directory.check(file, until, moved), signal).catch(
       (error: unknown) => failures.push(`${file.what}: ${describeError(error)}`),
     );
   }
@@ -55,7 +55,7 @@ function findDamage(
   show: (count: number) => void,
 ): Promise<string | undefined> {
   let count = 0;
-  return whileMoving(
+  return withIdleTimeout(
     systemClock,
     async (moved, signal) => {
       const onProgress = (): void => {

@@ -3,7 +3,7 @@ import { nameSubject, type BackupItem } from '../../backup/backup-index.ts';
 import { openDisk, type Disk } from '../../backup/files/open-disk.ts';
 import { openRawDisk } from '../../backup/files/open-raw-disk.ts';
 import { openBackup, type BackupChoice, type OpenedBackup } from '../../backup/open-backup.ts';
-import { whileMoving } from '../../backup/while-moving.ts';
+import { withIdleTimeout } from '../../backup/idle-timeout.ts';
 import { systemClock } from '../../base/clock.ts';
 import { valueAt } from '../../base/json-object.ts';
 import { openNamelessFile } from '../../base/nameless-file.ts';
@@ -72,7 +72,7 @@ export async function withDisk<T>(
     return result;
   };
   try {
-    return await whileMoving(systemClock, run, signal);
+    return await withIdleTimeout(systemClock, run, signal);
   } catch (cause) {
     // Wait for the work to remove its partial output.
     await running?.catch(() => undefined);

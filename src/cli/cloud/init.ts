@@ -6,7 +6,7 @@ import { readSecret } from '../../base/read-secret.ts';
 import { applySetup, type PlanFlags } from './carry-out.ts';
 import { follow, listParts, listUnready } from './follow.ts';
 import { findSelf, gatherMembers, type HostFlags } from './gather.ts';
-import { giveUpLost } from './give-up-lost.ts';
+import { abandonLostStorage } from './abandon-lost-storage.ts';
 import { interview } from './interview.ts';
 import { parseCloudPreseed, type CloudPreseed } from './preseed.ts';
 import { findNamed, takeSurvey, type Survey } from './survey.ts';
@@ -61,7 +61,7 @@ async function growCloud(flags: CloudFlags, isInit: boolean): Promise<void> {
       ? await gatherMembers(flags, preseed, isInit)
       : path.join(flags.dataDir, 'admin.kubeconfig');
   const given = { ...flags, ...(kubeconfig === undefined ? {} : { kubeconfig }) };
-  if (flags.anew === true) await giveUpLost(given);
+  if (flags.anew === true) await abandonLostStorage(given);
   const survey = await withCluster(kubeconfig, takeSurvey, surveyMs);
   const desired = preseed === undefined ? await ask(survey, isInit) : setupFromPreseed(preseed, survey);
   if (!(await applySetup(desired, survey, given)) || flags.wait === false) return;

@@ -44,8 +44,8 @@ const shortestPassphrase = 16;
 export function parseCloudPreseed(text: string, name = 'preseed'): CloudPreseed {
   const file = new Fields(parseDocument(text, name));
   const storage = file.map('storage');
-const ceph = file.map('ceph');
-const ovn = file.map('ovn');
+  const ceph = file.map('ceph');
+  const ovn = file.map('ovn');
   const config = ceph.textMap('config');
   const nameservers = ovn.text('dns_servers')?.split(/[\s,]+/);
   const uplink = {
@@ -127,8 +127,8 @@ function readSystem(system: Fields): PreseedSystem {
 
 function readFilter(filter: Fields): PreseedFilter {
   const text = filter.requireText('find');
-  const min = (readNumber(filter, 'find_min')) ?? 1;
-const max = (readNumber(filter, 'find_max')) ?? Infinity;
+  const min = readNumber(filter, 'find_min') ?? 1;
+  const max = readNumber(filter, 'find_max') ?? Infinity;
   const wipe = readWipe(filter);
   filter.finish();
   if (max < min) throw new UsageError(`preseed: find_max of "${text}" is less than its find_min`);

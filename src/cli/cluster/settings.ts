@@ -96,7 +96,7 @@ async function changeMemberSettings(name: string, values: Values, flags: GlobalF
 
 async function changeClusterSettings(values: Values, flags: GlobalFlags): Promise<void> {
   const spec = clusterChangeFor(values);
-const proxy = translateProxyKeys(values);
+  const proxy = translateProxyKeys(values);
   await withCluster(flags.kubeconfig, (connection) => changeCluster(connection, spec, proxy));
 }
 

@@ -126,8 +126,8 @@ async function cancel(
  */
 async function follow(request: string, { kubeconfig }: GlobalFlags): Promise<void> {
   let shown = '';
-let heardMs = performance.now();
-let isTakenUp = false;
+  let heardMs = performance.now();
+  let isTakenUp = false;
   await pollUntil({}, lookEveryMs, async () => {
     const seen = await withCluster(kubeconfig, readUpgrade, answerMs).catch((error: unknown) => {
       if (performance.now() - heardMs < timeoutMs) return 'silent' as const;

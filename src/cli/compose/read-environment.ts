@@ -81,7 +81,7 @@ function toConfig(name: string, value: string, note: (text: string) => void): Re
 /** A name without a value takes the value from the shell or `.env`. If it has none there either, it is unset. */
 function readOwnVariables(service: Fields, scope: Scope): ReadonlyMap<string, string | undefined> {
   const node = service.node('environment');
-const path = service.pathOf('environment');
+  const path = service.pathOf('environment');
   const pairs = node === undefined ? [] : listPairs({ node, path });
   return new Map(
     pairs.map(([name, given]) => {

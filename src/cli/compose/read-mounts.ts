@@ -96,8 +96,8 @@ export function findLocalMount(volume: Fields): Omit<Mount, 'target'> | undefine
     listOtherKeys(driver, ['device', 'o', 'type']).length > 0
   )
     return undefined;
-  const source = (driver.text('device')) ?? '';
-const options = (driver.text('o') ?? '').split(',');
+  const source = driver.text('device') ?? '';
+  const options = (driver.text('o') ?? '').split(',');
   if (driver.text('type') === 'tmpfs') return { type: 'tmpfs', source: '', options };
   return options.includes('bind')
     ? { type: 'bind', source, options: options.filter((one) => one !== 'bind') }
@@ -121,8 +121,8 @@ function readShortMount(text: string): Mount {
 
 function readLongMount(mount: Fields): Mount {
   const bind = mount.map('bind');
-const tmpfs = mount.map('tmpfs');
-const source = (mount.text('source')) ?? '';
+  const tmpfs = mount.map('tmpfs');
+  const source = mount.text('source') ?? '';
   const options = [
     ...(mount.flag('read_only') === true ? ['ro'] : []),
     ...[mount.text('consistency'), bind.text('propagation'), bind.text('selinux')].filter(

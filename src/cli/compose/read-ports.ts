@@ -24,8 +24,8 @@ export function readPorts(setting: Setting): void {
 function readShortPort(text: string): Port {
   const [ports = '', ...protocol] = text.split('/');
   const parts = ports.split(':');
-  const target = (parts.pop()) ?? '';
-const published = (parts.pop()) ?? '';
+  const target = parts.pop() ?? '';
+  const published = parts.pop() ?? '';
   return { address: parts.join(':'), published, target, protocol: protocol.join('/') };
 }
 

@@ -38,13 +38,13 @@ export async function readSecrets(
     `${disk?.path ?? ''}/`.startsWith(`${directory}/`),
   );
   const files: InstanceFile[] = [];
-const created: Secret[] = [];
-const notes: string[] = [];
+  const created: Secret[] = [];
+  const notes: string[] = [];
   for (const item of listItems(setting)) {
     const entry = item.node.kind === 'mapping' ? new Fields(item.node, item.path) : undefined;
     const source = entry?.requireText('source') ?? readText(item);
     const name = toName(source);
-const declared = project.fields.map('secrets').map(source);
+    const declared = project.fields.map('secrets').map(source);
     const path = posix.relative(directory, posix.resolve(directory, entry?.text('target') ?? source));
     const isPossible = !isCovered && name !== '' && /^\.?[\w-][\w.-]{0,251}$/.test(path);
     const content = isPossible ? await readContent(declared, scope, readFile) : undefined;
@@ -73,7 +73,7 @@ async function readContent(
 ): Promise<Buffer | 'external' | undefined> {
   if (declared.node('external')?.kind === 'mapping' || declared.flag('external') === true) return 'external';
   const file = declared.text('file');
-const variable = declared.text('environment');
+  const variable = declared.text('environment');
   const text = variable === undefined ? undefined : lookUp(variable);
   if (text !== undefined) return Buffer.from(text);
   const content = file === undefined ? undefined : await readFile(file);

@@ -1,5 +1,5 @@
 import { capabilityNames, withheldCapabilities } from '../../api/instance/capabilities.ts';
-import { findMeant } from '../../base/name-known.ts';
+import { findClosestWord } from '../../base/name-known.ts';
 import { setByPath } from '../../lxd/key-tables.ts';
 import { listPairs, listTexts, quote, type Rule, type Setting } from './setting.ts';
 
@@ -29,7 +29,7 @@ function explainCapability(name: string, list: 'add' | 'drop'): string | undefin
   if (list === 'add' && withheldCapabilities.includes(name))
     return `${name} is ignored: it acts on the host, and no container gets it`;
   if (name === 'ALL' || capabilityNames.includes(name)) return undefined;
-  const meant = findMeant(name, capabilityNames);
+  const meant = findClosestWord(name, capabilityNames);
   return `${quote(name)} is ignored: it is not a capability${meant === undefined ? '' : `; did you mean ${meant}?`}`;
 }
 

@@ -152,7 +152,7 @@ export function translateService(
   const given = new Map(flatten(service, ''));
   for (const [key, rule] of rules) {
     const node = given.get(key);
-const path = service.pathOf(key);
+    const path = service.pathOf(key);
     if (node === undefined) continue;
     if (node.kind !== 'scalar')
       charge(itemChars * (node.kind === 'mapping' ? node.entries.size : node.items.length), node);
@@ -218,7 +218,7 @@ function readLabels(setting: Setting): void {
 
 function readGracePeriod(setting: Setting): void {
   const seconds = readSeconds(readText(setting));
-const max = 3_600;
+  const max = 3_600;
   if (seconds === undefined) {
     setting.note(`${quote(readText(setting))} is not valid`);
     return;

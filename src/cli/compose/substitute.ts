@@ -20,7 +20,7 @@ export function substitute(text: string, scope: Scope, site: Site, depth = 0): s
     throw new DocumentError(site, `variables are nested more than ${maxDefaultDepth} levels deep`);
   const references = /\$(?:(\$)|([A-Za-z_]\w*)|\{([A-Za-z_]\w*)(\}|:?[-+?])|\{)/g;
   let result = '';
-let done = 0;
+  let done = 0;
   for (let found = references.exec(text); found !== null; found = references.exec(text)) {
     const [, dollar, bare, braced, operator = '}'] = found;
     const name = bare ?? braced;
@@ -44,7 +44,7 @@ const invalidReference =
 /** Returns the index of the matching closing brace, or else of the last closing brace in the line, or -1. */
 function findClosingBrace(text: string, start: number): number {
   let open = 1;
-let last = -1;
+  let last = -1;
   for (let index = start; open > 0 && index < text.length && text[index] !== '\n'; index += 1) {
     if (text[index] === '{') open += 1;
     if (text[index] === '}') [open, last] = [open - 1, index];

@@ -105,7 +105,7 @@ async function readVariables(
   note: Scope['note'],
 ): Promise<{ readonly scope: Scope; readonly name: string }> {
   const ofShell = new Map(Object.entries(variables));
-const ofFile = new Map<string, string>();
+  const ofFile = new Map<string, string>();
   const shell: Scope = { lookUp: (name) => ofShell.get(name), charge: createCharge(), note };
   const file = await readEnvFile('.env');
   if (file !== undefined) parseEnvFile(file, shell, ofFile);
@@ -247,7 +247,7 @@ function withoutPorts(spec: InstanceSpec, note: () => void): InstanceSpec {
 
 function explainSkipping(service: Fields, { lookUp, note }: Scope): string | undefined {
   const profiles = service.textList('profiles');
-const active = lookUp('COMPOSE_PROFILES')?.split(',') ?? [];
+  const active = lookUp('COMPOSE_PROFILES')?.split(',') ?? [];
   if (profiles.length > 0 && !active.some((one) => one === '*' || profiles.includes(one.trim())))
     return 'it runs only with a profile; set COMPOSE_PROFILES to include it';
   const image = service.text('image') ?? '';
@@ -320,7 +320,7 @@ async function addSecrets(
   { project, scope, options }: Translation,
 ): Promise<readonly Secret[]> {
   const node = service.node('secrets');
-const path = service.pathOf('secrets');
+  const path = service.pathOf('secrets');
   const setting = node && { node, path, project, spec, note: (text: string) => scope.note(path, text) };
   const created = setting ? await readSecrets(setting, scope, options.readSecretFile) : [];
   if (ofFiles.length === 0) return created;

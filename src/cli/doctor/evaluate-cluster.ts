@@ -10,7 +10,7 @@ import { mayHideStrays, straysCondition } from '../../api/healing/strays.ts';
 import type { Network } from '../../api/generated/network.ts';
 import type { Replicator } from '../../api/generated/replicator.ts';
 import type { StoragePool } from '../../api/generated/storage-pool.ts';
-import { isUnheard } from '../../api/healing/is-unheard.ts';
+import { isMemberOffline } from '../../api/healing/is-member-offline.ts';
 import { survivableCondition } from '../../api/healing/survivable.ts';
 import {
   type StartBlocker,
@@ -19,13 +19,13 @@ import {
 } from '../../api/instance/start-blocker.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
 import { listNetworkProblems } from '../../api/network/network-problems.ts';
-import { keyOf, keyBeside } from '../../api/resource.ts';
+import { keyOf, keyInNamespaceOf } from '../../api/resource.ts';
 import { isProblem, standingOf } from '../../api/standing.ts';
 import { systemClock } from '../../base/clock.ts';
 import { evaluateEncryption } from './evaluate-encryption.ts';
 import { bad, good, warning, type Finding } from './finding.ts';
 import { evaluateCeph } from './evaluate-ceph.ts';
-import { evaluateBackups, evaluateUpgrade, evaluateTrash, evaluateHold } from './evaluate-upkeep.ts';
+import { evaluateBackups, evaluateUpgrade, evaluateTrash, evaluateHold } from './evaluate-maintenance.ts';
 import type { InstanceSet } from '../../api/generated/instance-set.ts';
 
 export interface ClusterReading {
@@ -101,7 +101,7 @@ function evaluateWithoutQuorum({ members, unreachable }: ClusterReading): readon
 
 function evaluateQuorum({ cluster, members }: ClusterReading): Finding {
   const voters = members.filter(({ status }) => status?.databaseRole === 'voter');
-  const online = voters.filter((voter) => !isUnheard(voter));
+  const online = voters.filter((voter) => !isMemberOffline(voter));
   const leader = cluster?.status?.leader;
   const survives = online.length - (Math.floor(voters.length / 2) + 1);
   const message = `${leader ?? 'no member'} is the leader; ${online.length} of ${voters.length} voters are online`;
@@ -244,7 +244,7 @@ function evaluateObjects(
   const keys = new Set([...instances, ...sets].map(keyOf));
   const blockers = new Map<Conditioned, StartBlocker | undefined>(
     instances.map((one) => {
-      const hasDependency = (name: string): boolean => keys.has(keyBeside(one, name));
+      const hasDependency = (name: string): boolean => keys.has(keyInNamespaceOf(one, name));
       // That protection is intended.
       return [
         one,

@@ -1,6 +1,6 @@
 import { findCondition } from '../../api/conditions.ts';
 import type { Member } from '../../api/generated/member.ts';
-import { isUnheard } from '../../api/healing/is-unheard.ts';
+import { isMemberOffline } from '../../api/healing/is-member-offline.ts';
 import { hostCheckTypes, type HostCheck, type HostCheckType } from '../../base/host-checks/host-check.ts';
 import { good, warning, type Finding } from './finding.ts';
 
@@ -41,7 +41,7 @@ export function evaluateHostChecks(reading: HostCheckReading): readonly Finding[
   const own = local.map(({ type, isMet, message }) =>
     isMet ? good(texts[type].subject, message) : warning(texts[type].subject, message, texts[type].help),
   );
-  const online = reading.members.filter((member) => !isUnheard(member));
+  const online = reading.members.filter((member) => !isMemberOffline(member));
   const reported = hostCheckTypes.flatMap((type) => {
     const isCheckedHere = local.some((check) => check.type === type);
     const failures = online.flatMap(({ metadata: { name }, status }) => {

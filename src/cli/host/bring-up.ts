@@ -62,7 +62,7 @@ function follow(
   run: { isStartedHere: boolean },
 ): Promise<HostState> {
   let told = '';
-let failedLooks = 0;
+  let failedLooks = 0;
   return pollUntil({ clock }, lookEveryMs, async () => {
     if (clock.now() >= endMs) throw new Error('it was not ready within --timeout');
     const { state, message, isReached } = await look(host, goal, source);

@@ -42,7 +42,7 @@ export function parseOvf(text: string, fileName: string): Appliance {
   if (root?.name === undefined) throw new Error('its first disk has no file in the archive');
   if (root.refusal !== undefined) throw new Error(`its disk ${showText(root.name)} ${root.refusal}`);
   const [cpu] = ofType(types.cpu);
-const [memory] = ofType(types.memory);
+  const [memory] = ofType(types.memory);
   const size = `${Math.ceil(root.bytes / mebibyte)}MiB`;
   const instance: LxdInstance = {
     name: textOf(system, 'Name') ?? attributeOf(system, 'id') ?? fileName,

@@ -36,7 +36,7 @@ export interface Spool extends AsyncDisposable {
 export async function openSpool(): Promise<Spool> {
   const file = await openScratchFile();
   let end = 0;
-let checkedEnd = 0;
+  let checkedEnd = 0;
   return {
     async append(bytes) {
       if (end >= checkedEnd) checkedEnd = end + Math.min(await requireSpace(), recheckBytes);

@@ -150,8 +150,8 @@ function translateSection<Spec extends object>(
 ): readonly Translated[] {
   const names = entries.map(({ name }) => fitName(kind, name, site.note));
   return entries.map((entry, index) => {
-    const name = (names[index]) ?? '';
-const path = [key, String(index)];
+    const name = names[index] ?? '';
+    const path = [key, String(index)];
     const twin = entries.find((other, at) => names[at] === name && other.name !== entry.name);
     if (twin !== undefined)
       throw new KeyError(

@@ -68,7 +68,7 @@ export function transferVolume(
 ): Promise<void> {
   const { from, to, original, copy } = parseWords(source, target);
   const [, name = '', ...snapshot] = original.split('/');
-const [pool = '', newName] = copy.split('/');
+  const [pool = '', newName] = copy.split('/');
   if (name === '' || pool === '' || snapshot.length > 0)
     throw new UsageError('between clusters, write POOL/VOLUME for both, with LINK: before one of them');
   const spec = { of: { kind: 'StorageVolume', name }, from, to, mode, name: newName, pool } as const;

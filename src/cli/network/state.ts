@@ -4,7 +4,7 @@ import { instances, networkPorts, networks, profiles } from '../../api/generated
 import { deviceId } from '../../api/instance/device-names.ts';
 import type { NetworkState } from '../../api/network/network-state.ts';
 import { addressesOfPort, spansMembers } from '../../api/network/network.ts';
-import { keyBeside, keyOf } from '../../api/resource.ts';
+import { keyInNamespaceOf, keyOf } from '../../api/resource.ts';
 import { describeError } from '../../base/describe-error.ts';
 import { formatTable } from '../../base/format-table.ts';
 import { requestOnce } from '../../runtime/request.ts';
@@ -71,7 +71,7 @@ async function listPorts(
   );
   return items.map((port) => {
     const { device, hwaddr, instance, member } = port.spec;
-    return [keyBeside(port, instance), device, hwaddr, addressesOfPort(port).join(' '), member];
+    return [keyInNamespaceOf(port, instance), device, hwaddr, addressesOfPort(port).join(' '), member];
   });
 }
 

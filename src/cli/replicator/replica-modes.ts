@@ -104,7 +104,7 @@ async function checkOther(
   try {
     const state = readReplicaState(await other.get(namespaces, { name }, signal));
     const theirs = await listDisks(other, name, signal);
-const ours = await listDisks(clusterApi, name, signal);
+    const ours = await listDisks(clusterApi, name, signal);
     const problem = evaluatePromotion({ ...state, ...roles, theirs, ours });
     if (problem !== undefined) throw new UsageError(`in cluster ${link} ${problem}, or pass --force`);
   } catch (error) {

@@ -21,7 +21,7 @@ export function waitUntilReady<T extends Conditioned>(
 }
 
 /** Like `waitUntilReady`, for a new object, which is kept on failure. `wayOut` is the command that deletes it. */
-export async function waitUntilMade<T extends Conditioned>(
+export async function waitUntilCreated<T extends Conditioned>(
   connection: Pick<ClusterConnection, 'clusterApi' | 'signal'>,
   resource: Resource<T>,
   created: T,

@@ -24,7 +24,7 @@ const shapes: readonly (readonly [RegExp, string])[] = [
 export function createScrub({ kept, withheld }: Tally): Scrub {
   const wordsOf = (texts: readonly string[]) => new Set(texts.flatMap((text) => text.match(word) ?? []));
   const secret = wordsOf(withheld);
-const shown = wordsOf(kept);
+  const shown = wordsOf(kept);
   return (text) =>
     shapes
       .reduce((rest, [shape, instead]) => rest.replace(shape, instead), text)

@@ -53,7 +53,7 @@ export class MemberWays {
   /** Checks the members until the signal aborts. A watch cannot show that its own member has stopped responding. */
   async pollMembers(): Promise<void> {
     const clock = this.#clock;
-const signal = this.#signal;
+    const signal = this.#signal;
     if (!(await pause(clock, lookEveryMs, signal))) return;
     await pollUntil({ clock, signal }, lookEveryMs, async () => {
       await this.look();

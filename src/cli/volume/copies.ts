@@ -3,7 +3,7 @@ import { getSnapshot } from '../instance/shared/snapshot-access.ts';
 import type { SizeFlags } from '../program/flags.ts';
 import { namesLink, transferVolume, type TransferFlags } from '../instance/transfer.ts';
 import { UsageError } from '../../base/usage-error.ts';
-import { getVolume, nameVolume, requireMade, requirePlace, type TargetFlags } from './volume-access.ts';
+import { getVolume, nameVolume, requireCreated, requirePlace, type TargetFlags } from './volume-access.ts';
 import { buildCopyTarget } from '../../operations/plan-copy.ts';
 import { runOperation } from '../shared/run-operation.ts';
 
@@ -31,7 +31,7 @@ async function copyBeside(
   const volume = await getVolume(connection, fromPool, fromVolume, flags);
   const member = flags.destinationTarget ?? volume.status?.member;
   await requirePlace(connection, pool, member);
-  if (snapshot.length === 0) requireMade(volume);
+  if (snapshot.length === 0) requireCreated(volume);
   const taken = snapshot.length === 0 ? undefined : await getSnapshot(connection, volume, snapshot.join('/'));
   const { contentType } = volume.spec;
   const size = flags.size === false ? undefined : volume.spec.size;

@@ -7,7 +7,7 @@ import { requireNamespace } from '../instance/shared/require-existing.ts';
 import { carryOut, namesLink, transferVolume, type TransferFlags } from '../instance/transfer.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import { noteOnInterrupt } from '../shared/interrupt-note.ts';
-import { getVolume, requireMade, requirePlace } from './volume-access.ts';
+import { getVolume, requireCreated, requirePlace } from './volume-access.ts';
 import { waitUntil } from '../shared/wait-until-ready.ts';
 
 /**
@@ -26,9 +26,9 @@ export async function moveVolume(
     throw new UsageError('--target-project cannot be used with a linked cluster');
   if (namesLink(source, target)) return transferVolume(connection, 'Move', [source, target], flags);
   const [fromPool, fromName] = parseWord(source);
-const [pool, name] = parseWord(target);
+  const [pool, name] = parseWord(target);
   const volume = await getVolume(connection, fromPool, fromName, flags);
-  requireMade(volume);
+  requireCreated(volume);
   await requirePlace(connection, pool, member);
   if (isSameNamespace && name === fromName) {
     if (pool !== fromPool)

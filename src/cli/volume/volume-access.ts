@@ -7,7 +7,7 @@ import type { ClusterConnection } from '../shared/cluster-connection.ts';
 import { requireExisting } from '../instance/shared/require-existing.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import { waitForDeletion } from '../shared/wait-for-deletion.ts';
-import { waitUntilMade } from '../shared/wait-until-ready.ts';
+import { waitUntilCreated } from '../shared/wait-until-ready.ts';
 import { patchSpec } from '../../lxd/translate-config.ts';
 import type { ObjectMeta } from '../../api/meta.ts';
 
@@ -89,7 +89,7 @@ export async function getVolumeFor(
 }
 
 /** Throws for a volume without a disk, whose snapshot would stay pending and be taken later. One being created is waited for. */
-export function requireMade(volume: StorageVolume): void {
+export function requireCreated(volume: StorageVolume): void {
   const problem = explainNotCreated(volume);
   if (problem !== undefined) throw new UsageError(problem);
 }
@@ -108,7 +108,7 @@ export function requirePlace(
 /** Waits until a new volume is ready. */
 export function waitForVolume(connection: ClusterConnection, created: StorageVolume): Promise<StorageVolume> {
   const wayOut = `muster volume delete ${created.spec.pool} ${created.metadata.name}`;
-  return waitUntilMade(connection, storageVolumes, created, wayOut);
+  return waitUntilCreated(connection, storageVolumes, created, wayOut);
 }
 
 function memberOf({ spec, status }: StorageVolume): string | undefined {

@@ -18,7 +18,7 @@ import {
   getVolume,
   getVolumeFor,
   makeVolume,
-  requireMade,
+  requireCreated,
   requirePlace,
   waitForVolume,
   type TargetFlags,
@@ -286,7 +286,7 @@ export async function snapshotVolume(
   { expiry, target }: TargetFlags & { readonly expiry?: string },
 ): Promise<void> {
   const found = await getVolume(connection, pool, volume, { target });
-  requireMade(found);
+  requireCreated(found);
   const { metadata } = found;
   const snapshot = given ?? chooseName(await listSnapshots(connection, found));
   const name = nameVolumeSnapshot(metadata.name, snapshot);

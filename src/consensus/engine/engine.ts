@@ -6,7 +6,7 @@ import path from 'node:path';
 import { createInterface } from 'node:readline';
 
 import type { Clock } from '../../base/clock.ts';
-import { inStep } from '../../base/in-step.ts';
+import { alignTimer } from '../../base/align-timer.ts';
 import type { Logger } from '../../base/logger.ts';
 import { ConsensusError } from '../consensus-error.ts';
 import type { Peer } from '../membership/membership.ts';
@@ -203,7 +203,7 @@ class EngineSupervisor implements Engine {
     if (child.stdin?.writable !== true) return;
     const { clock } = this.#options;
     child.stdin.write('pulse\n');
-    clock.after(inStep(clock, pulseMs), () => this.#pulse(child));
+    clock.after(alignTimer(clock, pulseMs), () => this.#pulse(child));
   }
 
   #ended(child: ChildProcess): void {

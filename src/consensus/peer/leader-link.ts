@@ -332,8 +332,8 @@ export class LeaderLink {
       followLimitMs,
       `asking member ${peer.name} for the leader`,
     );
-    const patience = ask.isPatient === true ? { waitMs: patientMs, lost: this.#lost } : {};
-    const fields = { isSuccessor: peer.name === this.#successor, ...patience };
+    const waitLimit = ask.isPatient === true ? { waitMs: patientMs, lost: this.#lost } : {};
+    const fields = { isSuccessor: peer.name === this.#successor, ...waitLimit };
     const { header } = await connection.request({ fields, payload: noPayload }, 'leader', deadline.signal);
     this.#told ??= header['leader'] as string | undefined;
     return header['term'] !== undefined;

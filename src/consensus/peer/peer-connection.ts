@@ -1,7 +1,7 @@
 import type { Duplex } from 'node:stream';
 
 import type { Clock } from '../../base/clock.ts';
-import { inStep } from '../../base/in-step.ts';
+import { alignTimer } from '../../base/align-timer.ts';
 import { ConsensusError } from '../consensus-error.ts';
 import { encodeFrame, FrameReader, type Frame, type Header } from './frame.ts';
 import { decodeFailure, encodeFailure, readCount, type Encoded } from './messages.ts';
@@ -228,7 +228,7 @@ export class PeerConnection {
   /** Returns this side's ping interval. The answering side waits longer, so it pings only if the other side has not. */
   #usualPingMs(): number {
     const { pingMs } = this.#timing;
-    return this.#leadsPings ? inStep(this.#clock, pingMs, pingMs) : pingMs * answererPings;
+    return this.#leadsPings ? alignTimer(this.#clock, pingMs, pingMs) : pingMs * answererPings;
   }
 
   #schedulePing(ms: number): void {

@@ -89,7 +89,7 @@ async function checkClosedSegments(
     const groups = closedName.exec(name)?.groups;
     if (groups === undefined) continue;
     const first = Number(groups['first']);
-const last = Number(groups['last']);
+    const last = Number(groups['last']);
     // Skip segments that the snapshot covers. Raft keeps them for lagging followers, and does not need them to start.
     if (last <= snapshotIndex) continue;
     if (isFirst ? first > expected : first !== expected) {

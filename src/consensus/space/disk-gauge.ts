@@ -1,6 +1,6 @@
 import type { Clock } from '../../base/clock.ts';
 import { describeError } from '../../base/describe-error.ts';
-import { inStep } from '../../base/in-step.ts';
+import { alignTimer } from '../../base/align-timer.ts';
 import type { Logger } from '../../base/logger.ts';
 import { describeDisk, evaluateDisk, type DiskMeasure, type DiskReport } from './disk-level.ts';
 import type { DiskReserve } from './disk-reserve.ts';
@@ -79,7 +79,7 @@ export class DiskGauge {
     // The gauge may have been closed during the measurement.
     if (this.#closing.signal.aborted) return;
     const { clock } = this.#options;
-    const cancel = clock.after(inStep(clock, rule?.everyMs ?? nearLookMs), () => resolve(undefined));
+    const cancel = clock.after(alignTimer(clock, rule?.everyMs ?? nearLookMs), () => resolve(undefined));
     this.#wake = () => resolve(undefined);
     await promise;
     cancel();

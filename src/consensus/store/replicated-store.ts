@@ -102,8 +102,8 @@ export class ReplicatedStore implements WritableStore {
     using deadline = createDeadline(clock, commitLimitMs, 'committing', signal);
     const transactionId = transactionIds.next();
     const startRevision = this.#state.revision;
-    const patience = this.#startPatience();
-    let target = await this.#waitForTarget(() => true, patience, deadline.signal);
+    const waitLimit = this.#startWaitLimit();
+    let target = await this.#waitForTarget(() => true, waitLimit, deadline.signal);
     for (;;) {
       const failed = target;
       try {
@@ -112,7 +112,7 @@ export class ReplicatedStore implements WritableStore {
       } catch (error) {
         if (deadline.signal.aborted || !isConsensusError(error)) throw error;
         if (error.code !== 'NotLeader' && error.code !== 'Unknown') throw error;
-        target = await this.#nextTarget(failed, error, patience, deadline.signal);
+        target = await this.#nextTarget(failed, error, waitLimit, deadline.signal);
         if (error.code === 'NotLeader') continue;
         const written = await this.#findOutcome(target, transactionId, startRevision, error, deadline.signal);
         if (written !== undefined) return { kind: 'committed', revision: written };
@@ -133,8 +133,8 @@ export class ReplicatedStore implements WritableStore {
   async #runBarrier(): Promise<void> {
     using deadline = createDeadline(this.#options.clock, barrierLimitMs, 'asking for a read point');
     const { signal } = deadline;
-    const patience = this.#startPatience();
-    let target = await this.#waitForTarget(() => true, patience, signal);
+    const waitLimit = this.#startWaitLimit();
+    let target = await this.#waitForTarget(() => true, waitLimit, signal);
     for (;;) {
       try {
         await this.#state.waitForRevision(await target.readPoint(signal), signal);
@@ -144,7 +144,7 @@ export class ReplicatedStore implements WritableStore {
         const isGone = isConsensusError(error, 'NotLeader') || isConsensusError(error, 'Unknown');
         if (signal.aborted || !isGone) throw error;
         const notAsked = new ConsensusError('NotLeader', 'asking for a read point', { cause: error });
-        target = await this.#nextTarget(target, notAsked, patience, signal);
+        target = await this.#nextTarget(target, notAsked, waitLimit, signal);
       }
     }
   }
@@ -153,7 +153,7 @@ export class ReplicatedStore implements WritableStore {
    * Returns a function that gives the remaining wait for a leader, in milliseconds. Time spent on an unresponsive leader is
    * deducted, but at least half of `leaderTimeoutMs` remains, so that a new election can finish.
    */
-  #startPatience(): () => number {
+  #startWaitLimit(): () => number {
     const { clock, leaderTimeoutMs } = this.#options;
     const endMs = clock.monotonicMs() + leaderTimeoutMs;
     return () => Math.max(endMs - clock.monotonicMs(), leaderTimeoutMs / 2);
@@ -161,17 +161,17 @@ export class ReplicatedStore implements WritableStore {
 
   #waitForTarget(
     suits: (target: CommitTarget) => boolean,
-    patience: () => number,
+    waitLimit: () => number,
     signal: AbortSignal,
   ): Promise<CommitTarget> {
-    return this.#options.targets.wait(suits, this.#limitPatience(patience()), signal);
+    return this.#options.targets.wait(suits, this.#capWait(waitLimit()), signal);
   }
 
   /**
    * Shortens the wait when there has been no leader for long, so that later callers fail fast. On a member that has just
    * started, all callers share one wait from its start, because other members have probably stopped too.
    */
-  #limitPatience(waitMs: number): number {
+  #capWait(waitMs: number): number {
     const { targets, leaderTimeoutMs } = this.#options;
     const limitMs = targets.hasLed ? leaderTimeoutMs : leaderTimeoutMs * startPart;
     const leftMs = limitMs - targets.leaderlessMs;
@@ -182,12 +182,12 @@ export class ReplicatedStore implements WritableStore {
   async #nextTarget(
     failed: CommitTarget,
     error: ConsensusError,
-    patience: () => number,
+    waitLimit: () => number,
     signal: AbortSignal,
   ): Promise<CommitTarget> {
     const isNewer = (target: CommitTarget): boolean => target !== failed && target.term >= failed.term;
     try {
-      return await this.#waitForTarget(isNewer, patience, signal);
+      return await this.#waitForTarget(isNewer, waitLimit, signal);
     } catch (cause) {
       // Without a leader, an unknown outcome stays unknown. A write that was never sent fails with the error of the wait.
       throw error.code === 'Unknown' ? error : cause;

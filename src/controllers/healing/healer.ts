@@ -6,7 +6,7 @@ import type { FenceDevice } from '../../api/generated/fence-device.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import type { Member } from '../../api/generated/member.ts';
 import { instances, members } from '../../api/generated/resources.ts';
-import { isUnheard } from '../../api/healing/is-unheard.ts';
+import { isMemberOffline } from '../../api/healing/is-member-offline.ts';
 import { isDeclaredOff } from '../../api/healing/outage.ts';
 import { findRunLease, healableCondition } from '../../api/healing/run-lease.ts';
 import { keyOf } from '../../api/resource.ts';
@@ -14,7 +14,7 @@ import type { Draft } from '../../reconcilers/draft.ts';
 import { isDeleting } from '../../reconcilers/finalizers.ts';
 import { decideLease, evaluateTakeover, chooseTrust } from '../../reconcilers/healing/lease.ts';
 import { adviseFencing, evaluateMember, type Healing } from '../../reconcilers/healing/member-healing.ts';
-import { orderByTurns } from '../../reconcilers/healing/order-by-turns.ts';
+import { orderRoundRobin } from '../../reconcilers/healing/round-robin.ts';
 import { findRescue, healOn, type Rescue } from '../../reconcilers/healing/rescue.ts';
 import type { FindPlace } from '../../reconcilers/placement/place.ts';
 import { orderWaiting } from '../../reconcilers/placement/waiting-order.ts';
@@ -75,7 +75,7 @@ export class Healer {
       listOthers: () => listMembers().filter(({ metadata }) => metadata.name !== name),
     });
     const state = healing?.state;
-    if (!isUnheard(member)) this.#fencingSinceMs.delete(name);
+    if (!isMemberOffline(member)) this.#fencingSinceMs.delete(name);
     // A new state is stored before it is acted on.
     if (state !== member.status?.healing?.state) return this.#report(member, healing, signal);
     for (const one of cases) await this.#reconcileLease(one, state, signal);
@@ -150,7 +150,7 @@ export class Healer {
     const underWay = isDue ? listBeingHealed() : [];
     const waitsForOther = this.#orderByBoot(cases, underWay, isDue);
     let capacity = settings().maxInstances - underWay.length;
-    for (const { instance, healable, takeover } of orderByTurns(cases, underWay)) {
+    for (const { instance, healable, takeover } of orderRoundRobin(cases, underWay)) {
       const key = keyOf(instance);
       if (takeover === 'Unproven')
         notes.set(takeover, `cannot verify that ${key} has stopped: ${adviseFencing(member)}`);

@@ -2,7 +2,7 @@ import { findShutdown } from '../../api/cluster/shutdown.ts';
 import { healingSettings } from '../../api/defaults.ts';
 import type { FenceDevice } from '../../api/generated/fence-device.ts';
 import type { Instance } from '../../api/generated/instance.ts';
-import { isUnheard } from '../../api/healing/is-unheard.ts';
+import { isMemberOffline } from '../../api/healing/is-member-offline.ts';
 import { clusterName } from '../../api/names.ts';
 import { keyOf } from '../../api/resource.ts';
 import { compareText } from '../../base/compare-text.ts';
@@ -56,7 +56,7 @@ export function createHealingController(
       if (member === undefined) return undefined;
       await healer.look(member, signal);
       if (view.settings().thresholdMs === 0) return undefined;
-      return { recheckMs: isUnheard(member) ? awayRecheckMs : resyncMs };
+      return { recheckMs: isMemberOffline(member) ? awayRecheckMs : resyncMs };
     },
   });
 }

@@ -10,7 +10,7 @@ import type { Snapshot } from '../../api/generated/snapshot.ts';
 import { expandPresent } from '../../api/instance/expand-instance.ts';
 import { findRootDisk } from '../../api/instance/root-disk.ts';
 import { clusterName } from '../../api/names.ts';
-import { keyBeside } from '../../api/resource.ts';
+import { keyInNamespaceOf } from '../../api/resource.ts';
 import { listCopiedDisks, nameRound, freshCondition } from '../../api/healing/standby.ts';
 import { isDeleting } from '../../reconcilers/finalizers.ts';
 import { planStandby, describeStandby, type StandbyFacts } from '../../reconcilers/healing/standby.ts';
@@ -78,7 +78,8 @@ export function gatherStandbyFacts(
   const names = next && listCopiedDisks(instance, next).map((disk) => nameCapture(nameRound(next), disk));
   return {
     capture:
-      names && evaluateCapture(names.map((name) => informers.snapshots.get(keyBeside(instance, name)))),
+      names &&
+      evaluateCapture(names.map((name) => informers.snapshots.get(keyInNamespaceOf(instance, name)))),
     shutdown: findShutdown(informers.clusters.get(clusterName))?.request,
     strandedVolumes: listLocalVolumes(instance, { informers, references })
       .filter((volume) => !volumes.includes(volume))
@@ -148,8 +149,10 @@ function buildSnapshots({ informers }: World, instance: Instance, nowMs: number)
   if (next === undefined) return [];
   const { name: owner, namespace = 'default' } = instance.metadata;
   const request = { ...nameRound(next), namespace, owner, nowMs };
-const disks = listCopiedDisks(instance, next);
-  const { backup } = expandPresent(instance, (name) => informers.profiles.get(keyBeside(instance, name)));
+  const disks = listCopiedDisks(instance, next);
+  const { backup } = expandPresent(instance, (name) =>
+    informers.profiles.get(keyInNamespaceOf(instance, name)),
+  );
   const { newest = 0 } = informers.members.get(instance.status?.member ?? '')?.status?.featureLevels ?? {};
   // A member of release 0.4.0 runs the backup commands for every group.
   const wouldRunHooks = (backup?.before ?? backup?.after) !== undefined && newest < 6;

@@ -2,7 +2,7 @@ import { isIP } from 'node:net';
 import type { Cluster, ClusterStatusOvn } from '../../api/generated/cluster.ts';
 import { clusters, members as memberResource } from '../../api/generated/resources.ts';
 import { isOvn } from '../../api/network/ovn.ts';
-import { isConnected, planSeats, type Seat } from '../../reconcilers/ovn/database-seats.ts';
+import { isConnected, planDatabaseMembers, type Seat } from '../../reconcilers/ovn/database-members.ts';
 import { hashOf } from '../../reconcilers/ovn/rows.ts';
 import type { WorkResult } from '../../runtime/work-queue.ts';
 import { commitDraft } from '../commit-draft.ts';
@@ -65,7 +65,7 @@ async function planDatabases(
   connectedAtMs.clear();
   for (const [key, ms] of times) connectedAtMs.set(key, ms);
   const now = new Date(clock.now()).toISOString();
-  const plan = planSeats({
+  const plan = planDatabaseMembers({
     seats,
     members,
     now,

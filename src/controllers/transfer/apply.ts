@@ -22,7 +22,7 @@ import {
   type TransferContext,
   type Phase,
 } from './transfer-context.ts';
-import { carryAlong, requireSameStandby } from './prepare.ts';
+import { copyDependencies, requireSameStandby } from './prepare.ts';
 import { fitAddresses } from './within-cluster.ts';
 
 /**
@@ -34,7 +34,8 @@ export const apply: Phase = async (context) => {
   await requireSameStandby(context);
   const originals = new Map<Pair, Disk>();
   for (const pair of listPairs(context)) originals.set(pair, await requireOriginal(context, pair));
-  for (const original of originals.values()) if (isInstance(original)) await carryAlong(context, original);
+  for (const original of originals.values())
+    if (isInstance(original)) await copyDependencies(context, original);
   const pending: Disk[] = [];
   // Restore the volumes before the instance, because its spec may refer to a new volume.
   for (const [pair, original] of [...originals].toReversed()) {

@@ -102,7 +102,7 @@ export const fetchHistory: Phase = async (context) => {
   for (const pair of listPairs(context)) {
     await requireCopy(context, pair);
     const theirs = await listOf(source, pair.original);
-const ours = await listOf(target, pair.copy);
+    const ours = await listOf(target, pair.copy);
     const byName = new Map(ours.map((one) => [one.metadata.name, one]));
     const uids = new Set(theirs.map(({ metadata }) => metadata.uid));
     // Find a copied snapshot whose original is gone. A move deletes any such copy, other modes only an unfinished one.

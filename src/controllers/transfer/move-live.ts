@@ -28,7 +28,7 @@ export const moveLive: Phase = async (context) => {
   if (claim !== undefined) return { waitsFor: `${claim.holder} ${source.where}` };
   if (original.spec.hold !== context.run) await offer(context, original);
   const sent = readReport(context, original, source);
-const got = readReport(context, copy, target);
+  const got = readReport(context, copy, target);
   if (sent === undefined) return { waitsFor: `${describeDisk(original)} to be offered ${source.where}` };
   if (got?.state === 'Received' && sent.state === 'Ended') {
     Object.assign(status, { final: true, passAt: formatTimestamp(context.nowMs) });

@@ -6,7 +6,7 @@ import {
   isInstance,
   evaluateExisting,
   evaluateOriginal,
-  listVolumesAlong,
+  listIncludedVolumes,
   mapUsers,
   type Origin,
 } from '../../reconcilers/transfer/evaluate-plan.ts';
@@ -30,7 +30,7 @@ export const plan: Phase = async (context) => {
   status.disks = originals.map(({ kind, name, found }) => ({ kind, name, uid: found.metadata.uid ?? '' }));
   for (const [index, { copy }] of listPairs(context).entries()) {
     const original = originals[index]?.found;
-const existing = await target.getDisk(copy);
+    const existing = await target.getDisk(copy);
     refuse(original && existing && evaluateExisting(spec, original, existing));
   }
   if (spec.mode === 'Refresh') await requireUnmounted(context);
@@ -56,7 +56,7 @@ async function requireUnmounted(context: TransferContext): Promise<void> {
 }
 
 async function readOriginals({ spec, source }: TransferContext, origin: Origin) {
-  const volumes = listVolumesAlong(spec, origin);
+  const volumes = listIncludedVolumes(spec, origin);
   if (volumes.length > maxVolumes) refuse(`it has more than ${maxVolumes} volumes`);
   const originals = [];
   for (const disk of [spec.of, ...volumes.map((name) => ({ kind: 'StorageVolume', name }) as const)]) {
@@ -72,7 +72,7 @@ async function readOriginals({ spec, source }: TransferContext, origin: Origin) 
 /** Refuses if a volume was attached since planning, because the copy would wait for it forever. The next run plans again. */
 export function requireSameVolumes({ spec, status }: TransferContext, origin: Origin): void {
   const planned = new Set(status.disks?.slice(1).map(({ name }) => name));
-  const added = listVolumesAlong(spec, origin).find((name) => !planned.has(name));
+  const added = listIncludedVolumes(spec, origin).find((name) => !planned.has(name));
   if (added !== undefined) refuse(`volume ${added} was attached to it during the transfer`);
 }
 

@@ -46,7 +46,7 @@ export const prepare: Phase = async (context) => {
   for (const pair of listPairs(context)) {
     const original = await requireOriginal(context, pair);
     if (isInstance(original)) {
-      await carryAlong(context, original);
+      await copyDependencies(context, original);
       isRunning = shouldRun(original);
     }
     const copy = await ensureCopy(context, pair, original, member);
@@ -76,7 +76,7 @@ export async function requireSameStandby(context: TransferContext): Promise<void
  * Checks the volumes and copies the profiles of the original as it was just read, because its spec may have changed
  * during the transfer.
  */
-export async function carryAlong(context: TransferContext, original: Instance): Promise<void> {
+export async function copyDependencies(context: TransferContext, original: Instance): Promise<void> {
   const origin = await context.source.readOriginOf(original, context.spec);
   requireSameVolumes(context, origin);
   await carryProfiles(context, original, origin);
@@ -95,7 +95,7 @@ async function carryProfiles(
   const ours = await target.readProfiles();
   for (const name of instanceProfiles(original.spec)) {
     const wanted = theirs(name);
-const existing = ours(name);
+    const existing = ours(name);
     if (wanted === undefined) continue;
     if (existing === undefined) {
       const metadata = { name, annotations: { [carriedAnnotation]: 'true' } };

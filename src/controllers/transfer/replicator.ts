@@ -7,7 +7,7 @@ import type { Replicator, ReplicatorStatus } from '../../api/generated/replicato
 import { replicators as resource } from '../../api/generated/resources.ts';
 import { readReplicaState, replicatorLabel } from '../../api/link/replica.ts';
 import { readyCondition, reportCondition } from '../../api/report-condition.ts';
-import { keyBeside, parseKey } from '../../api/resource.ts';
+import { keyInNamespaceOf, parseKey } from '../../api/resource.ts';
 import { describeError } from '../../base/describe-error.ts';
 import { briefLine } from '../../base/plain-line.ts';
 import { isDeleting } from '../../reconcilers/finalizers.ts';
@@ -54,7 +54,7 @@ export function createReplicatorController(
     informers.transfers,
     ({ before, after: one = before }) => {
       const name = one?.metadata.labels?.[replicatorLabel];
-      return one === undefined || name === undefined ? [] : [keyBeside(one, name)];
+      return one === undefined || name === undefined ? [] : [keyInNamespaceOf(one, name)];
     },
     { quietMs, clock },
   );
@@ -96,7 +96,7 @@ async function reconcile(
   const { lastRunStatus, ready } = reportRun(status, own);
   const outgoing = own.filter((one) => one.spec.to !== undefined && !isDeleting(one.metadata));
   const lag = evaluateLag(stored, outgoing, { nowMs: clock.now(), earlierDueMs });
-  const getInstance = (instance: string) => informers.instances.get(keyBeside(stored, instance));
+  const getInstance = (instance: string) => informers.instances.get(keyInNamespaceOf(stored, instance));
   const incomplete = lag.status === 'True' ? findIncomplete(outgoing, getInstance) : undefined;
   const fresh: ConditionText = isLeader
     ? (incomplete ?? lag)

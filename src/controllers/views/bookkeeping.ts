@@ -69,7 +69,7 @@ export function createBookkeeping(
     }),
     follow(instances, (change) => {
       if (isElsewhere(change)) assumed.delete(change.key);
-      if (isOtherBooking(change)) book(change.key);
+      if (hasReservationChanged(change)) book(change.key);
       if (unplaced.has(change.key) && waitsForCapacity(change.after)) waiting.add(change.key);
       else waiting.delete(change.key);
     }),
@@ -125,7 +125,7 @@ export function isOtherHost({ before, after }: InformerChange<Member>): boolean 
 }
 
 /** Whether an instance's reservation, member or labels may have changed, rather than only its host's reports. */
-export function isOtherBooking(change: InformerChange<Instance>): boolean {
+export function hasReservationChanged(change: InformerChange<Instance>): boolean {
   return (
     isOtherSpec(change) ||
     isElsewhere(change) ||

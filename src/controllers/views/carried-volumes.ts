@@ -54,7 +54,7 @@ export function claimPlannedVolumes(
 }
 
 /** Returns the other volumes that have the same name in the same pool, on any member. */
-export function listNamesakes(
+export function listSameNamedVolumes(
   volume: Pick<StorageVolume, 'metadata' | 'spec'>,
   informers: ControllerInformers,
 ): readonly StorageVolume[] {

@@ -1,5 +1,5 @@
 import type { Clock } from '../../base/clock.ts';
-import type { RemovalManner } from '../../reconcilers/member/removal.ts';
+import type { RemovalOptions } from '../../reconcilers/member/removal.ts';
 import type { Silence } from '../../reconcilers/member/online.ts';
 import type { DatabaseRole } from '../../reconcilers/member/role-view.ts';
 
@@ -12,7 +12,7 @@ export interface DatabaseControl {
   assignRole(member: string, role: DatabaseRole, signal: AbortSignal): Promise<void>;
   transferLeadership(to: string, signal: AbortSignal): Promise<void>;
   /** Removes the member permanently. Its host then resets itself, unless the removal is forced. */
-  remove(member: string, signal: AbortSignal, manner: RemovalManner): Promise<void>;
+  remove(member: string, signal: AbortSignal, manner: RemovalOptions): Promise<void>;
   /** Returns the milliseconds since each member was last heard. Omits members that this leader has not heard. */
   lastHeard(): ReadonlyMap<string, number>;
   readonly departures: DepartureView;

@@ -9,7 +9,7 @@ import { isCopiedIn, isSuperseded } from '../../api/healing/standby.ts';
 import { findRootDisk } from '../../api/instance/root-disk.ts';
 import { clusterName } from '../../api/names.ts';
 import { evacuationMode } from '../../api/placement/evacuation.ts';
-import { keyBeside, keyOf } from '../../api/resource.ts';
+import { keyInNamespaceOf, keyOf } from '../../api/resource.ts';
 import { cephName, findCephLoss, usesManagedCeph } from '../../api/storage/ceph.ts';
 import { poolHas } from '../../api/storage/driver-capabilities.ts';
 import type { Clock } from '../../base/clock.ts';
@@ -45,7 +45,7 @@ export function viewFailure(world: World, clock: Clock): FailureDeps {
     },
     requiresFencing: () => healingSettings(clusters.get(clusterName)).requireFencing,
     fenceDevicesOf: indexes.fenceDevicesByMember.of,
-    imageOf: (instance) => images.get(keyBeside(instance, instance.spec.image ?? '')),
+    imageOf: (instance) => images.get(keyInNamespaceOf(instance, instance.spec.image ?? '')),
     findStorageLoss(away) {
       const message = findCephLoss(away, cephClusters.get(cephName), cephDisks.list());
       return message === undefined ? undefined : { message, affects: usesCeph };
@@ -104,13 +104,13 @@ function gatherFacts(
     references.countUsers(storageVolumes, keyOf(volume)) === 1;
   const copy = instance.spec.standby && instance.status?.standby?.copy;
   const copied = (copy?.volumes ?? [])
-    .flatMap((one) => informers.storageVolumes.get(keyBeside(instance, one.name)) ?? [])
+    .flatMap((one) => informers.storageVolumes.get(keyInNamespaceOf(instance, one.name)) ?? [])
     .filter((volume) => isCopiedIn(copy, volume));
   return {
     devices,
     isHealingOn: healingSettings(clusters.get(clusterName)).thresholdMs > 0,
-    evacuation: evacuationMode(instance, (profile) => profiles.get(keyBeside(instance, profile))),
-    hasImage: images.get(keyBeside(instance, instance.spec.image ?? '')) !== undefined,
+    evacuation: evacuationMode(instance, (profile) => profiles.get(keyInNamespaceOf(instance, profile))),
+    hasImage: images.get(keyInNamespaceOf(instance, instance.spec.image ?? '')) !== undefined,
     hasSnapshots: indexes.snapshotsBySource
       .of(keyOf(instance))
       .some(({ spec }) => spec.of.kind === 'Instance'),

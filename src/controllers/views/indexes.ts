@@ -5,7 +5,7 @@ import { findOwningSet } from '../../api/instance/instance-set.ts';
 import { isAddressRefused } from '../../api/instance/is-address-refused.ts';
 import { instanceSetLabel } from '../../api/instance/set-marks.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
-import { keyBeside, keyOf } from '../../api/resource.ts';
+import { keyInNamespaceOf, keyOf } from '../../api/resource.ts';
 import { standbyLabel } from '../../api/storage/snapshot-names.ts';
 import type { Informer } from '../../runtime/informer.ts';
 import type { ControllerInformers } from '../informers.ts';
@@ -31,7 +31,7 @@ export function createIndexes({
     instancesBySet: createObjectIndex(instances, keyOfSet),
     orphansBySet: createObjectIndex(instances, (one) => {
       const name = findOwningSet(one) === undefined ? one.metadata.labels?.[instanceSetLabel] : undefined;
-      return name && keyBeside(one, name);
+      return name && keyInNamespaceOf(one, name);
     }),
     instancesByHome: createObjectIndex(instances, ({ status }) => status?.evacuation?.from),
     movingByReason: createObjectIndex(instances, (instance) => findActiveMove(instance)?.reason),
@@ -42,23 +42,25 @@ export function createIndexes({
     ),
     budgetsByNamespace: createObjectIndex(disruptionBudgets, ({ metadata }) => metadata.namespace),
     fenceDevicesByMember: createObjectIndex(fenceDevices, ({ spec }) => spec.member),
-    portsByInstance: createObjectIndex(networkPorts, (port) => keyBeside(port, port.spec.instance)),
+    portsByInstance: createObjectIndex(networkPorts, (port) => keyInNamespaceOf(port, port.spec.instance)),
     snapshotsByStandby: createObjectIndex(snapshots, keyOfStandby),
     /** An instance and a volume with the same name have the same key in this index. */
-    snapshotsBySource: createObjectIndex(snapshots, (snapshot) => keyBeside(snapshot, snapshot.spec.of.name)),
+    snapshotsBySource: createObjectIndex(snapshots, (snapshot) =>
+      keyInNamespaceOf(snapshot, snapshot.spec.of.name),
+    ),
   };
 }
 
 export function keyOfSet(instance: Instance): string | undefined {
   const owner = findOwningSet(instance);
-  return owner && keyBeside(instance, owner.name);
+  return owner && keyInNamespaceOf(instance, owner.name);
 }
 
 /** Returns the key of the instance whose standby copy the snapshot is for. A rename changes `spec.of`, but not the label. */
 export function keyOfStandby(snapshot: Snapshot): string | undefined {
   const { of } = snapshot.spec;
   const name = snapshot.metadata.labels?.[standbyLabel];
-  return name && keyBeside(snapshot, of.kind === 'Instance' ? of.name : name);
+  return name && keyInNamespaceOf(snapshot, of.kind === 'Instance' ? of.name : name);
 }
 
 /** `groupOf` returns an object's group or groups, or undefined if it is in none. */

@@ -8,7 +8,7 @@ import {
 import { clusterName } from '../../api/names.ts';
 import { demandOf, readBytes } from '../../api/placement/demand.ts';
 import { evacuationMode } from '../../api/placement/evacuation.ts';
-import { formatKey, keyBeside } from '../../api/resource.ts';
+import { formatKey, keyInNamespaceOf } from '../../api/resource.ts';
 import type { Clock } from '../../base/clock.ts';
 import type { RebalanceDeps } from '../../reconcilers/maintenance/rebalance.ts';
 import type { InformerChange } from '../../runtime/informer.ts';
@@ -63,8 +63,8 @@ export function viewBoot({ indexes, informers, references }: World): {
   readonly startBlockerOf: (instance: Instance) => StartBlocker | undefined;
 } {
   const findDependency: FindDependency = (instance, name) => {
-    const found = informers.instances.get(keyBeside(instance, name));
-    return found === undefined ? indexes.instancesBySet.of(keyBeside(instance, name)) : [found];
+    const found = informers.instances.get(keyInNamespaceOf(instance, name));
+    return found === undefined ? indexes.instancesBySet.of(keyInNamespaceOf(instance, name)) : [found];
   };
   const bootOf = afterDependencies(
     (instance) => bootSettings(references.expand(instance).boot),

@@ -6,7 +6,7 @@ import { orderWaiting } from '../../reconcilers/placement/waiting-order.ts';
 import type { Informer, InformerChange } from '../../runtime/informer.ts';
 import { burstKeys, mergeKeys, type KeyStream } from '../../runtime/key-stream.ts';
 import { isNewsToUsers, isOtherSpec } from '../../runtime/what-changed.ts';
-import { isOtherBooking, isOtherHost, waitsForCapacity } from './bookkeeping.ts';
+import { hasReservationChanged, isOtherHost, waitsForCapacity } from './bookkeeping.ts';
 import type { World } from './world.ts';
 
 // This debounce is shorter than that of the other triggers, which queue instances in no particular order. The instance
@@ -34,7 +34,7 @@ export function onCapacity({ informers, listWaiting }: World, clock: Clock): Key
     on(informers.instances, (change) =>
       change.after === undefined
         ? !waitsForCapacity(change.before)
-        : change.before?.status?.member !== undefined && isOtherBooking(change),
+        : change.before?.status?.member !== undefined && hasReservationChanged(change),
     ),
     on(
       informers.instances,

@@ -5,16 +5,16 @@ import { findHostAccess } from '../../api/instance/host-access.ts';
 import { clusterName, restrictionName } from '../../api/names.ts';
 import { demandOf } from '../../api/placement/demand.ts';
 import type { CompileExpression } from '../../api/placement/placement-program.ts';
-import { keyBeside, keyOf } from '../../api/resource.ts';
+import { keyInNamespaceOf, keyOf } from '../../api/resource.ts';
 import { poolHas } from '../../api/storage/driver-capabilities.ts';
 import { networksOf, poolsOf, volumesOf, type Devices } from '../../reconcilers/instance/devices.ts';
 import { unfitness, type Need, type PartsOf } from '../../reconcilers/placement/fitness.ts';
 import { place, type FindPlace } from '../../reconcilers/placement/place.ts';
 import { compileProgram, type Program } from '../../reconcilers/placement/program-rules.ts';
-import { applyFilter, type Sifted } from '../../reconcilers/placement/sieve.ts';
+import { applyFilter, type FilteredHosts } from '../../reconcilers/placement/filter-hosts.ts';
 import type { ControllerInformers } from '../informers.ts';
 import type { Bookkeeping } from './bookkeeping.ts';
-import { claimPlannedVolumes, listCarriedVolumes, listNamesakes } from './carried-volumes.ts';
+import { claimPlannedVolumes, listCarriedVolumes, listSameNamedVolumes } from './carried-volumes.ts';
 import type { References } from './references.ts';
 import { findSharedPool, listSharedVolumes } from './shared-storage.ts';
 
@@ -30,7 +30,7 @@ export function createPlaceFinder(sources: Sources, compile: CompileExpression):
   const { informers, ledger, references } = sources;
   const { clusters, networks, placementGroups, storagePools } = informers;
   const rememberParts = createMemory<ReturnType<PartsOf>>();
-  const rememberFit = createMemory<Sifted>();
+  const rememberFit = createMemory<FilteredHosts>();
   const rememberProgram = createMemory<Program>();
 
   const partsOf: PartsOf = (kind, name) => {
@@ -41,7 +41,7 @@ export function createPlaceFinder(sources: Sources, compile: CompileExpression):
       return new Map(parts.filter(({ state }) => state === 'Created').map((part) => [part.name, part]));
     });
   };
-  const findFit = (need: Need): Sifted =>
+  const findFit = (need: Need): FilteredHosts =>
     rememberFit(JSON.stringify(need), [ledger.hosts, storagePools.list(), networks.list()], () =>
       applyFilter({ hosts: ledger.hosts, verdicts: [] }, ({ member }) => unfitness(member, need, partsOf)),
     );
@@ -64,11 +64,14 @@ export function createPlaceFinder(sources: Sources, compile: CompileExpression):
       findFit,
       program: rememberProgram(clusterName, [cluster], () => compileProgram(settings, compile)),
       need: findNeed(instance, expanded.devices, carried, sources),
-      attachedVolumes: carried.map((volume) => ({ volume, namesakes: listNamesakes(volume, informers) })),
+      attachedVolumes: carried.map((volume) => ({
+        volume,
+        namesakes: listSameNamedVolumes(volume, informers),
+      })),
       plannedVolumes: claimPlannedVolumes(desired.planned ?? [], sources),
       demand,
       isPoolShared,
-      group: placementGroups.get(keyBeside(instance, instance.spec.placement?.placementGroup ?? '')),
+      group: placementGroups.get(keyInNamespaceOf(instance, instance.spec.placement?.placementGroup ?? '')),
     });
   };
 }
@@ -78,7 +81,7 @@ export function findAllowedGroups(
   { restrictions }: ControllerInformers,
   object: Pick<Instance, 'metadata'>,
 ): readonly string[] | undefined {
-  return restrictions.get(keyBeside(object, restrictionName))?.spec.clusterGroups;
+  return restrictions.get(keyInNamespaceOf(object, restrictionName))?.spec.clusterGroups;
 }
 
 function findNeed(
@@ -89,7 +92,7 @@ function findNeed(
 ): Need {
   const { architecture, image = '', placement } = instance.spec;
   const sharedPool = instance.status?.sharedPool;
-  const madeFor = sources.informers.images.get(keyBeside(instance, image))?.status?.architecture;
+  const madeFor = sources.informers.images.get(keyInNamespaceOf(instance, image))?.status?.architecture;
   return {
     isNamed: false,
     clusterGroup: placement?.clusterGroup,
@@ -123,7 +126,7 @@ function locateVolume(
   name: string,
   { informers, references, assumed }: Sources,
 ): Need['volumes'] {
-  const volume = informers.storageVolumes.get(keyBeside(instance, name));
+  const volume = informers.storageVolumes.get(keyInNamespaceOf(instance, name));
   if (volume === undefined) return [{ name, member: undefined }];
   if (poolHas(findSharedPool(informers, volume.spec.pool), 'multiMount')) return [];
   const others = references

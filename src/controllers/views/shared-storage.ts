@@ -1,7 +1,7 @@
 import type { Instance } from '../../api/generated/instance.ts';
 import type { StoragePool } from '../../api/generated/storage-pool.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
-import { keyBeside } from '../../api/resource.ts';
+import { keyInNamespaceOf } from '../../api/resource.ts';
 import { isSharedDriver } from '../../api/storage/is-shared-driver.ts';
 import { volumesOf, type Devices } from '../../reconcilers/instance/devices.ts';
 import type { ControllerInformers } from '../informers.ts';
@@ -20,7 +20,7 @@ export function listSharedVolumes(
 ): readonly StorageVolume[] {
   return volumesOf(devices)
     .toSorted()
-    .flatMap((name) => informers.storageVolumes.get(keyBeside(instance, name)) ?? [])
+    .flatMap((name) => informers.storageVolumes.get(keyInNamespaceOf(instance, name)) ?? [])
     .filter(
       ({ spec, status }) => status?.path !== undefined && findSharedPool(informers, spec.pool) !== undefined,
     );

@@ -5,7 +5,7 @@ import type { StorageVolume } from '../../api/generated/storage-volume.ts';
 import { buildReplica, buildVolumes, nameReplica } from '../../api/instance/instance-set.ts';
 import { instanceSetLabel } from '../../api/instance/set-marks.ts';
 import { instanceFinalizer } from '../../api/names.ts';
-import { keyBeside, keyOf } from '../../api/resource.ts';
+import { keyInNamespaceOf, keyOf } from '../../api/resource.ts';
 import { compareText } from '../../base/compare-text.ts';
 import { isDeleting } from '../../reconcilers/finalizers.ts';
 import type { Stranded } from '../../reconcilers/maintenance/plan.ts';
@@ -43,14 +43,16 @@ function findUnplacedUser(sources: Sources, volume: StorageVolume): Instance | u
  * its successor.
  */
 function findComingReplica({ informers }: Sources, volume: StorageVolume): Instance | undefined {
-  const set = informers.instanceSets.get(keyBeside(volume, volume.metadata.labels?.[instanceSetLabel] ?? ''));
+  const set = informers.instanceSets.get(
+    keyInNamespaceOf(volume, volume.metadata.labels?.[instanceSetLabel] ?? ''),
+  );
   if (set === undefined || isDeleting(set.metadata)) return undefined;
   if (findCondition(set.status, 'Ready')?.reason === 'Refused') return undefined;
   const ordinal = Number(/\d+$/.exec(volume.metadata.name)?.[0]);
   const name = nameReplica(set, ordinal);
   const isClaimed = buildVolumes(set, name).some(({ metadata }) => metadata.name === volume.metadata.name);
   // Another finalizer may keep the predecessor forever, and must not hold up the evacuation.
-  const former = informers.instances.get(keyBeside(volume, name))?.metadata;
+  const former = informers.instances.get(keyInNamespaceOf(volume, name))?.metadata;
   const isFree =
     former === undefined || (isDeleting(former) && former.finalizers?.join() === instanceFinalizer);
   return isClaimed && isFree && ordinal < set.spec.replicas ? buildReplica(set, name) : undefined;

@@ -93,7 +93,7 @@ export function onUserCount<T extends KubernetesObject>(
   const toKeys = (change: InformerChange<Instance>): readonly string[] => {
     if (!isOtherSpec(change)) return [];
     const before = namedBy(change.before);
-const after = namedBy(change.after);
+    const after = namedBy(change.after);
     return [...before, ...after].filter((key) => before.includes(key) !== after.includes(key));
   };
   const [shared, others] = relatedKeys(instances, toKeys).split(
@@ -118,7 +118,10 @@ export function onUnblocked<S extends KubernetesObject, T extends KubernetesObje
 }
 
 /** Whether the changed object is in the target's namespace. */
-export function isBeside({ metadata }: KubernetesObject, { key }: { readonly key: string }): boolean {
+export function isInSameNamespace(
+  { metadata }: KubernetesObject,
+  { key }: { readonly key: string },
+): boolean {
   return key.startsWith(`${metadata.namespace ?? ''}/`);
 }
 

@@ -12,7 +12,7 @@ import { createBackup, type Backup } from '../../consensus/backup/write-backup.t
 import type { Store } from '../../consensus/store/store.ts';
 import type { KeyedCertificate } from '../../membership/pki/certificates.ts';
 import { readClusterLevel } from '../../membership/standing/check-release.ts';
-import { epochOf } from '../../membership/standing/standing-route.ts';
+import { epochOf } from '../../membership/standing/membership-route.ts';
 import { readFeatureLevels } from '../feature-levels.ts';
 
 export interface BackupRouteDeps {

@@ -5,7 +5,7 @@ import { reconcileDrills } from '../../backup/drill/reconcile-drills.ts';
 import { reconcilePoints } from '../../backup/points/reconcile-points.ts';
 import { reconcileBackups, type BackupDeps } from '../../backup/reconcile-backups.ts';
 import { reconcileRestores, type RestoreDeps } from '../../restore/reconcile-restores.ts';
-import { oneAtATime } from '../../base/turns.ts';
+import { oneAtATime } from '../../base/keyed-mutex.ts';
 import type { Membership } from '../../consensus/membership/membership.ts';
 import type { Store } from '../../consensus/store/store.ts';
 import { describePlaces } from '../../hostagent/host-places.ts';
@@ -37,7 +37,7 @@ export async function runBackups(deps: RunBackupsDeps, signal: AbortSignal): Pro
   };
   const own = { store, clusterId, memberName, version, clock };
   using clusterApi = createClusterApi(endpoint);
-  const inTurn = oneAtATime();
+  const withVolumeLock = oneAtATime();
   const trialDirectory = `dqlite.trying-as-${member === undefined ? 'leader' : 'member'}`;
   const backupDeps: BackupDeps = {
     clusterApi,
@@ -54,7 +54,7 @@ export async function runBackups(deps: RunBackupsDeps, signal: AbortSignal): Pro
     packStore: async (until) =>
       (await packStore({ ...own, authority: context.identity.authority }, until)).chunks,
     // Test loads of backups run one at a time in the same directory, so the next one removes the leftovers of a crash.
-    tryStore: (archive) => inTurn(() => context.platform.tryStore(context, trialDirectory, archive)),
+    tryStore: (archive) => withVolumeLock(() => context.platform.tryStore(context, trialDirectory, archive)),
   };
   const restoreDeps: RestoreDeps = {
     ...backupDeps,

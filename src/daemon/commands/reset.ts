@@ -8,9 +8,9 @@ import { describeDataDir, type DataDir } from '../../membership/files/data-dir.t
 import { clearDataDir } from '../data-dir-entries.ts';
 import { lockDataDir } from '../../membership/files/lock.ts';
 import { OperatorError } from '../../base/operator-error.ts';
-import { askStanding } from '../../membership/standing/ask-standing.ts';
+import { queryMembership } from '../../membership/standing/query-membership.ts';
 import { MemberRemovedError } from '../../membership/standing/member-removed-error.ts';
-import { decideStart } from '../../membership/standing/evaluate-standing.ts';
+import { decideStart } from '../../membership/standing/evaluate-membership.ts';
 import { openHost } from '../open-host.ts';
 import { report } from '../report.ts';
 import { withStoppedMember, type StoppedMember } from './cluster/stopped-member.ts';
@@ -58,7 +58,7 @@ export async function resetMember(flags: ResetFlags & { readonly yes?: true }): 
 async function evaluateReset({ config, identity, peers, logger }: StoppedMember): Promise<string> {
   const others = peers.filter(({ id }) => id !== config.id);
   if (others.length === 0) return `it is the only member, so the cluster ${config.clusterId} is lost with it`;
-  const answers = await askStanding({ config, identity, logger }, others);
+  const answers = await queryMembership({ config, identity, logger }, others);
   const verdict = decideStart(answers, config.epoch ?? 1);
   if (verdict.kind === 'stay down') return verdict.because;
   if (answers.length === 0) return 'no other member answered, so the cluster may still depend on this member';

@@ -16,7 +16,7 @@ import { linuxPlatform } from '../run/linux-platform.ts';
 import { findReleasePaths } from '../run/paths.ts';
 import { startMember } from '../run/run-member.ts';
 import { prepareStart } from '../../membership/standing/prepare-start.ts';
-import { watchStanding } from '../../membership/standing/watch-standing.ts';
+import { watchMembership } from '../../membership/standing/watch-membership.ts';
 import { stopHelpers } from '../../hostagent/exec/spawn-helper.ts';
 import { migrateDataDir, requireSupportedVersion } from '../data-dir-version.ts';
 import { readFeatureLevels } from '../feature-levels.ts';
@@ -102,7 +102,7 @@ async function runOnce(flags: RunFlags, { dataDir, stop, logger: root }: Running
   );
   stop.started();
   const watching = new AbortController();
-  const standing = watchStanding(
+  const standing = watchMembership(
     { dataDir, config, identity, clock: systemClock, random: Math.random, logger, ...member },
     watching.signal,
   );

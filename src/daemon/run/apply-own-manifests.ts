@@ -3,7 +3,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { MemberStatus } from '../../api/generated/member.ts';
 import type { Clock } from '../../base/clock.ts';
 import { sha256Hex } from '../../base/sha256-hex.ts';
-import { oneAtATime } from '../../base/turns.ts';
+import { oneAtATime } from '../../base/keyed-mutex.ts';
 import { manifestFieldManager } from '../../manifests/apply-manifest.ts';
 import { reportFindings, type Findings } from '../../manifests/problems-condition.ts';
 import { reconcileManifests, type ManifestsDeps } from '../../manifests/reconcile-manifests.ts';
@@ -51,10 +51,10 @@ function createPublisher(
   clock: Clock,
 ): (source: string, findings: Findings, signal: AbortSignal) => Promise<void> {
   const bySource = new Map<string, Findings>();
-  const inTurn = oneAtATime();
+  const withVolumeLock = oneAtATime();
   let published: Findings | undefined;
   return (source, findings, signal) =>
-    inTurn(async () => {
+    withVolumeLock(async () => {
       const all = [...bySource.set(source, findings).values()];
       const merged = {
         problems: all.flatMap((one) => one.problems),

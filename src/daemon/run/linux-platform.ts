@@ -4,7 +4,7 @@ import { createCommandBroker } from '../../hostagent/exec/command-broker.ts';
 import { createGitFetcher } from '../../hostagent/git/git-fetcher.ts';
 import { tryStore } from '../backup/try-store.ts';
 import { openHost } from '../open-host.ts';
-import { hostWitnesses } from './host-witnesses.ts';
+import { hostClockReferences } from './host-clock-references.ts';
 import { openLxdSocket } from './lxd-socket.ts';
 import type { Platform } from './member-context.ts';
 import { openConsensus } from './start-consensus.ts';
@@ -22,5 +22,5 @@ export const linuxPlatform: Platform = {
   openLxdSocket,
   tryStore,
   useProxySettings,
-  witnesses: hostWitnesses,
+  witnesses: hostClockReferences,
 };

@@ -6,7 +6,7 @@ import type { Consensus } from '../../consensus/consensus.ts';
 import type { CommandBroker } from '../../hostagent/exec/command-broker.ts';
 import type { CommandRunner } from '../../hostagent/exec/command.ts';
 import type { DriverFamily } from '../../hostagent/host.ts';
-import type { ClockWitnesses } from '../../membership/clock/clock-witnesses.ts';
+import type { ClockReferences } from '../../membership/clock/clock-references.ts';
 import type { OwnMember } from '../../membership/files/member-identity.ts';
 import type { tryStore } from '../backup/try-store.ts';
 import type { openHost } from '../open-host.ts';
@@ -33,5 +33,5 @@ export interface Platform {
   readonly openLxdSocket: typeof openLxdSocket;
   readonly tryStore: typeof tryStore;
   readonly useProxySettings: typeof useProxySettings;
-  readonly witnesses: ClockWitnesses;
+  readonly witnesses: ClockReferences;
 }

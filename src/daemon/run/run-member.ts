@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import { members } from '../../api/generated/resources.ts';
-import { isUnheard } from '../../api/healing/is-unheard.ts';
+import { isMemberOffline } from '../../api/healing/is-member-offline.ts';
 import { viewStore } from '../../apiserver/admission/store-view.ts';
 import { memberServerName, manifestsComponent } from '../../api/names.ts';
 import type { ApiServer } from '../../apiserver/api-server.ts';
@@ -18,7 +18,7 @@ import {
   type CertificatesDeps,
 } from '../../membership/certificates/reconcile-certificates.ts';
 import { checkClock, watchClock } from '../../membership/clock/check-clock.ts';
-import { clockFileOf, openMemberClock } from '../../membership/clock/clock-witnesses.ts';
+import { clockFileOf, openMemberClock } from '../../membership/clock/clock-references.ts';
 import type { MemberClock } from '../../membership/clock/member-clock.ts';
 import { createKubeconfigEditor } from '../../membership/files/kubeconfig-file.ts';
 import type { KeyedCertificate } from '../../membership/pki/certificates.ts';
@@ -164,7 +164,7 @@ function listParts(deps: PartsDeps, signal: AbortSignal): Record<keyof typeof me
   const { config, clock, random, logger } = context;
   const { store, membership, disk, reports } = consensus;
   const { peers } = membership;
-  const isOffline = (name: string): boolean => isUnheard(viewStore(store).get(members, { name }));
+  const isOffline = (name: string): boolean => isMemberOffline(viewStore(store).get(members, { name }));
   const events = createEventRecorder({
     clusterApi,
     component: manifestsComponent,

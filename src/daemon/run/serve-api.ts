@@ -17,7 +17,7 @@ import { createLinkRoute } from '../../membership/links/link-route.ts';
 import { signClientCertificate } from '../../membership/pki/certificates.ts';
 import { createReleaseCheck } from '../../membership/standing/check-release.ts';
 import { createRaftNodesRoute } from '../../membership/standing/raft-nodes-route.ts';
-import { createStandingRoutes } from '../../membership/standing/standing-route.ts';
+import { createMembershipRoutes } from '../../membership/standing/membership-route.ts';
 import { createTrustRoute } from '../../membership/trust/trust-route.ts';
 import { createPlanner } from '../../plan/create-planner.ts';
 import type { ClusterApi } from '../../runtime/cluster-api.ts';
@@ -114,7 +114,7 @@ export async function serveApi(
       createBackupRoute(deps),
       createWebhookRoute(deps),
       createRaftNodesRoute(deps),
-      ...createStandingRoutes(deps),
+      ...createMembershipRoutes(deps),
       ...createAuthorityRoutes(deps),
     ],
     audit: await describeAudit(context.dataDir),

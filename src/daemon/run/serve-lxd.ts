@@ -129,7 +129,7 @@ function serveHttps(
     async serve(exchange, user, checks) {
       // HTTP/2's request and response have the methods of HTTP/1.1's that the adapter uses.
       const request = exchange.request as IncomingMessage;
-const response = exchange.response as ServerResponse;
+      const response = exchange.response as ServerResponse;
       await (
         await load()
       ).serve(request, response, { ...describeCaller(deps, exchange, user ?? anonymousUser), ...checks });

@@ -7,12 +7,12 @@ import type { Clock } from '../../base/clock.ts';
 import { createDeadline } from '../../base/deadline.ts';
 import { isThere } from '../../base/is-there.ts';
 import { isJsonObject, parseJson } from '../../base/json-object.ts';
+import { replaceFile } from '../../base/replace-file.ts';
 import type { CommandRunner } from '../exec/command.ts';
 import { HostError, isHostError } from '../exec/host-error.ts';
 import { identifyProcess, type ProcessIdentity } from '../exec/process-identity.ts';
 import { readText } from '../exec/read-text.ts';
 import { findService, stopService, type Service } from '../exec/service.ts';
-import { writeFileAtomic } from '../exec/write-file-atomic.ts';
 import type { HostPlaces } from '../host-places.ts';
 import type { SpeakerSpec } from './plan-speaker.ts';
 import { renderSpeaker, type Setting } from './render-speaker.ts';
@@ -155,7 +155,7 @@ export class BgpSpeaker {
     const missing = wanted.filter(({ digest }) => !sure.has(digest));
     if (stale.length + missing.length === 0) return;
     const note = (settings: Told['settings']): Promise<void> =>
-      writeFileAtomic(this.#deps.recordPath, JSON.stringify({ ...told, settings }), 0o600);
+      replaceFile(this.#deps.recordPath, JSON.stringify({ ...told, settings }), 0o600);
     const mark = (all: readonly Omit<Setting, 'put'>[], isSure: boolean) =>
       all.map(({ digest, take }) => ({ digest, take, isSure }));
     await note([...kept, ...mark([...stale, ...missing], false)]);

@@ -14,7 +14,7 @@ import { HostError } from '../exec/host-error.ts';
 import { findOwnIp } from '../member/find-own-ip.ts';
 import { createVersionReader } from '../member/program-versions.ts';
 import type { CephHost, CephKeys } from './ceph-host.ts';
-import type { Daemon, Upkeep } from './daemons.ts';
+import type { Daemon, DaemonRevision } from './daemons.ts';
 import { createDiskReconciler } from './reconcile-disks.ts';
 import { describeHelper, describeMonitor } from './monitor.ts';
 import { isAtRest, readState } from './read-report.ts';
@@ -71,7 +71,7 @@ export function createCephAgent(deps: CephAgentDeps): Reconcile {
 
   return async (_key, signal) => {
     const cluster = cephClusters.get(cephName);
-const member = members.get(memberName);
+    const member = members.get(memberName);
     // Ceph is left untouched while the API does not know the cluster or the member.
     if (cluster === undefined || member === undefined) return undefined;
     await cephDisks.synced;
@@ -127,7 +127,7 @@ async function fetchKeys({ clusterApi }: Pass, signal: AbortSignal): Promise<Cep
 
 async function reconcileSeat(
   { ceph, cluster, memberName, report }: Pass,
-  upkeep: Upkeep,
+  upkeep: DaemonRevision,
   signal: AbortSignal,
 ) {
   const { monitors = [], founded = false, report: seen } = cluster.status ?? {};

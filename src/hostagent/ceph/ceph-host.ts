@@ -1,9 +1,9 @@
 import { mkdir, rm } from 'node:fs/promises';
 import { isThere } from '../../base/is-there.ts';
+import { replaceFile } from '../../base/replace-file.ts';
 import { HostError } from '../exec/host-error.ts';
 import { listDirectory } from '../exec/list-directory.ts';
 import { readText } from '../exec/read-text.ts';
-import { writeFileAtomic } from '../exec/write-file-atomic.ts';
 import { placeOf, type CephTools, askCephJson } from './ceph-tools.ts';
 import { Daemons } from './daemons.ts';
 import { configFileOf, formatConfig, formatKeyring, type CephConfig } from './format-config.ts';
@@ -47,14 +47,13 @@ export class CephHost {
       await mkdir(directory, { recursive: true, mode: 0o700 });
       for (const dir of ['crash', 'run']) await mkdir(file(dir), { recursive: true });
       const ofAdmin = formatKeyring('client.admin', admin, ['mon', 'mgr', 'osd', 'mds']);
-      await writeFileAtomic(file('admin.keyring'), ofAdmin);
-      await writeFileAtomic(file('mon.keyring'), formatKeyring('mon.', mon, ['mon']) + ofAdmin);
-      await writeFileAtomic(file('host'), name.replaceAll('.', '-'));
-      await writeFileAtomic(file('fsid'), config.fsid);
+      await replaceFile(file('admin.keyring'), ofAdmin);
+      await replaceFile(file('mon.keyring'), formatKeyring('mon.', mon, ['mon']) + ofAdmin);
+      await replaceFile(file('host'), name.replaceAll('.', '-'));
+      await replaceFile(file('fsid'), config.fsid);
     }
     const text = formatConfig({ ...config, directory, host: await readText(file('host')) });
-    if ((await readText(configFileOf(directory))) !== text)
-      await writeFileAtomic(configFileOf(directory), text);
+    if ((await readText(configFileOf(directory))) !== text) await replaceFile(configFileOf(directory), text);
   }
 
   /** Whether the host has a monitor or an OSD. Keys and configuration alone can safely be replaced. */

@@ -1,12 +1,12 @@
 import { rename, rm, stat, truncate } from 'node:fs/promises';
 import type { MemberStatusCephDaemon } from '../../api/generated/member.ts';
 import { plainLine } from '../../base/plain-line.ts';
+import { replaceFile } from '../../base/replace-file.ts';
 import { findProgram } from '../exec/find-program.ts';
 import { listDirectory } from '../exec/list-directory.ts';
 import { sendSignal } from '../exec/process-identity.ts';
 import { readText } from '../exec/read-text.ts';
 import { findService, stopService, type Service } from '../exec/service.ts';
-import { writeFileAtomic } from '../exec/write-file-atomic.ts';
 import { placeOf, type CephTools } from './ceph-tools.ts';
 import { configFileOf } from './format-config.ts';
 
@@ -21,7 +21,7 @@ export interface Daemon {
   readonly prepare?: () => Promise<void>;
 }
 
-export interface Upkeep {
+export interface DaemonRevision {
   /** The daemon is outdated if this revision or its program has changed since it started. */
   readonly revision: string;
   readonly mayRestart: (name: string) => Promise<boolean>;
@@ -43,7 +43,7 @@ export class Daemons {
     this.#tools = tools;
   }
 
-  async keep(daemon: Daemon, upkeep: Upkeep, signal: AbortSignal): Promise<MemberStatusCephDaemon> {
+  async keep(daemon: Daemon, upkeep: DaemonRevision, signal: AbortSignal): Promise<MemberStatusCephDaemon> {
     const name = `${daemon.kind}.${daemon.id}`;
     const program = await findProgram(`ceph-${daemon.kind}`);
     const wanted = JSON.stringify([program, upkeep.revision]);
@@ -60,7 +60,7 @@ export class Daemons {
       await stopService(this.#serviceOf(name), this.#tools.clock, signal);
     }
     await daemon.prepare?.();
-    await writeFileAtomic(this.#fileOf(name, 'started'), wanted);
+    await replaceFile(this.#fileOf(name, 'started'), wanted);
     await this.#start(daemon, name, program?.path ?? `ceph-${daemon.kind}`, signal);
     return this.#describeStarting(name);
   }
@@ -108,7 +108,7 @@ export class Daemons {
 
   async #rotateLog(name: string, pid: number): Promise<void> {
     const log = this.#fileOf(name, 'log');
-const output = this.#fileOf(name, 'out');
+    const output = this.#fileOf(name, 'out');
     if ((await sizeOf(output)) > logBytes) await truncate(output);
     if ((await sizeOf(log)) <= logBytes) return;
     await rename(log, `${log}.1`);

@@ -16,7 +16,7 @@ import {
   planPools,
   planRule,
   planScrubs,
-  planUpkeep,
+  planCephCommands,
   readLayout,
   type Layout,
   type Order,
@@ -88,7 +88,7 @@ async function look(
     await carryOut(deps, orders, signal);
     // The layout is reconciled first, so that a pool that is created below gets the reported layout.
     Object.assign(report, await reconcileLayout(deps, cluster, state, signal));
-    await carryOut(deps, planUpkeep(cluster, deps.cephDisks.list(), state), signal);
+    await carryOut(deps, planCephCommands(cluster, deps.cephDisks.list(), state), signal);
     await purgeEmptied(deps, state, signal);
     await carryOut(deps, planScrubs(state).filter(deps.isScrubDue), signal);
     return report;

@@ -2,7 +2,7 @@ import { mkdir, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { CephClusterStatusMonitor } from '../../api/generated/ceph-cluster.ts';
 import { isThere } from '../../base/is-there.ts';
-import { writeFileAtomic } from '../exec/write-file-atomic.ts';
+import { replaceFile } from '../../base/replace-file.ts';
 import { askCeph, placeOf, runLocally, type CephTools } from './ceph-tools.ts';
 import type { Daemon } from './daemons.ts';
 import { formatMonitorAddress } from './format-config.ts';
@@ -55,9 +55,9 @@ export function describeHelper(
     const keyring = join(data, 'keyring');
     if (await isThere(keyring)) return;
     await mkdir(data, { recursive: true });
-    if (kind === 'mgr') await writeFileAtomic(join(data, 'bcrypt.py'), withoutBcrypt);
+    if (kind === 'mgr') await replaceFile(join(data, 'bcrypt.py'), withoutBcrypt);
     const entry = await askCeph(tools, ['auth', 'get-or-create', `${kind}.${id}`, ...rights[kind]], signal);
-    await writeFileAtomic(keyring, entry);
+    await replaceFile(keyring, entry);
   };
   return { kind, id, data, environment: [`PYTHONPATH=${data}`], prepare };
 }
@@ -70,7 +70,7 @@ async function makeStore(
   signal: AbortSignal,
 ): Promise<void> {
   const draft = placeOf(tools, 'mon.new');
-const map = placeOf(tools, 'monmap');
+  const map = placeOf(tools, 'monmap');
   await Promise.all([draft, map].map((path) => rm(path, { recursive: true, force: true })));
   const own = ['--addv', name, formatMonitorAddress(address)];
   if (isFirst)

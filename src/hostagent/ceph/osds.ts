@@ -5,11 +5,11 @@ import type { CephDisk } from '../../api/generated/ceph-disk.ts';
 import { encodeCephKey } from '../../api/storage/ceph.ts';
 import { explainClosedVolumes } from '../../base/encryption/explain-lock.ts';
 import { isThere } from '../../base/is-there.ts';
+import { replaceFile } from '../../base/replace-file.ts';
 import { uidOf } from '../agent-tools.ts';
 import { isBusy, listDevices, readOsdLabel, wipeDisk } from '../disk/block-devices.ts';
 import { HostError, isHostError } from '../exec/host-error.ts';
 import { readText } from '../exec/read-text.ts';
-import { writeFileAtomic } from '../exec/write-file-atomic.ts';
 import { createPoolFiles } from '../storage/pool-files.ts';
 import { findContent } from '../storage/backing-store.ts';
 import { askCeph, askCephJson, placeOf, runLocally, type CephTools } from './ceph-tools.ts';
@@ -67,7 +67,7 @@ export async function prepareOsd(tools: CephTools, disk: CephDisk, signal: Abort
   const hasRun = known !== undefined && (known.up_from > 0 || disk.status?.osd !== undefined);
   if (hasRun) await takeUp(tools, disk, data, signal);
   const id = hasRun ? String(known.osd) : await format(tools, disk, data, signal);
-  await writeFileAtomic(join(data, preparedFile), id);
+  await replaceFile(join(data, preparedFile), id);
 }
 
 /** Rebuilds the OSD's directory from the metadata on its disk. */
@@ -81,7 +81,7 @@ async function takeUp(tools: CephTools, disk: CephDisk, data: string, signal: Ab
 async function format(tools: CephTools, disk: CephDisk, data: string, signal: AbortSignal): Promise<string> {
   const { commands } = tools;
   const uid = uidOf(disk);
-const { path } = disk.spec;
+  const { path } = disk.spec;
   await refuseLockedDisk(path);
   if (await isBusy(path)) throw new HostError('InUse', `${path} is in use`);
   // The disk has this OSD's label if an earlier attempt was interrupted.
@@ -98,13 +98,13 @@ const { path } = disk.spec;
   const keyFile = `${data}.key`;
   await mkdir(placeOf(tools, 'osd'), { recursive: true });
   const key = (await readText(keyFile)) || encodeCephKey(randomBytes(16));
-  await writeFileAtomic(keyFile, key);
+  await replaceFile(keyFile, key);
   await rm(data, { recursive: true, force: true });
   await mkdir(data);
   await linkDisk(data, path);
   const secret = JSON.stringify({ cephx_secret: key });
   const id = (await askCeph(tools, ['osd', 'new', uid, '--in-file', '-'], signal, secret)).trim();
-  await writeFileAtomic(join(data, 'keyring'), formatKeyring(`osd.${id}`, key));
+  await replaceFile(join(data, 'keyring'), formatKeyring(`osd.${id}`, key));
   const where = ['--id', id, '--osd-uuid', uid, '--osd-data', data, '--keyfile', keyFile];
   await runLocally(tools, 'ceph-osd', ['--mkfs', ...where], signal);
   return id;

@@ -1,6 +1,6 @@
 import type { CephCluster } from '../../api/generated/ceph-cluster.ts';
 import type { CephDisk } from '../../api/generated/ceph-disk.ts';
-import { isGivenUp } from '../../api/healing/is-given-up.ts';
+import { isForceRemoved } from '../../api/healing/is-given-up.ts';
 import { defaultCopies, findLackOfPlaces, isMajority } from '../../api/storage/ceph.ts';
 import { fileSystemName, summarize, type CephState, type OsdMap } from './read-report.ts';
 
@@ -82,7 +82,7 @@ export function planPools(
 }
 
 /** Returns the commands that can be sent without reading Ceph's state again. */
-export function planUpkeep(
+export function planCephCommands(
   cluster: CephCluster,
   disks: readonly CephDisk[],
   state: CephState,
@@ -110,7 +110,7 @@ export function planNoout(
 ): { readonly orders: readonly Order[]; readonly ownsNoout: true | undefined } {
   const isSet = osdmap.flags?.split(',').includes('noout') === true;
   const isWanted = status?.awaitsMembers === true;
-const isOwned = status?.report?.ownsNoout === true;
+  const isOwned = status?.report?.ownsNoout === true;
   const orders = isOwned && isWanted !== isSet ? [['osd', isWanted ? 'set' : 'unset', 'noout']] : [];
   return { orders, ownsNoout: (isSet ? isOwned : isWanted) || undefined };
 }
@@ -133,7 +133,7 @@ export function listLeaving(disks: readonly CephDisk[], { osds }: OsdMap): reado
         id: osd.osd,
         isIn: osd.in === 1,
         isUp: osd.up === 1,
-        mayHoldData: osd.up_from > 0 && !isGivenUp(metadata),
+        mayHoldData: osd.up_from > 0 && !isForceRemoved(metadata),
       },
     ];
   });

@@ -3,7 +3,7 @@ import type { MemberStatusCephDaemon, MemberStatusCephDisk } from '../../api/gen
 import { describeError } from '../../base/describe-error.ts';
 import { uidOf } from '../agent-tools.ts';
 import type { CephHost } from './ceph-host.ts';
-import type { Upkeep } from './daemons.ts';
+import type { DaemonRevision } from './daemons.ts';
 import { describeOsd, eraseOsd, isEmptied, prepareOsd, readOsdMap } from './osds.ts';
 import { listLeaving } from './plan.ts';
 
@@ -33,7 +33,12 @@ export function createDiskReconciler(ceph: CephHost) {
   }
 
   /** Returns undefined if no daemon should run on the disk. A disk without a CephDisk is neither formatted nor erased. */
-  async function reconcileOne(uid: string, disk: CephDisk | undefined, upkeep: Upkeep, signal: AbortSignal) {
+  async function reconcileOne(
+    uid: string,
+    disk: CephDisk | undefined,
+    upkeep: DaemonRevision,
+    signal: AbortSignal,
+  ) {
     const daemon = await describeOsd(tools, uid, signal);
     const isDeleted = disk?.metadata.deletionTimestamp !== undefined;
     const verdict = isDeleted ? await evaluateDeleted(disk, signal) : 'needed';
@@ -48,7 +53,7 @@ export function createDiskReconciler(ceph: CephHost) {
     return reconcileOne(uid, disk, upkeep, signal);
   }
 
-  return async (disks: readonly CephDisk[], upkeep: Upkeep, signal: AbortSignal): Promise<Told> => {
+  return async (disks: readonly CephDisk[], upkeep: DaemonRevision, signal: AbortSignal): Promise<Told> => {
     const told: Told = { daemons: [], disks: [] };
     const byUid = new Map(disks.map((disk) => [uidOf(disk), disk]));
     // The disks are handled sequentially, because two objects may name the same disk.

@@ -1,4 +1,4 @@
-import { Turns } from '../../base/turns.ts';
+import { KeyedMutex } from '../../base/keyed-mutex.ts';
 import type { CommandRunner } from '../exec/command.ts';
 import type { Expectation, ExpectationGroup, Baseline } from './expectation.ts';
 import { HostState } from './host-state.ts';
@@ -48,7 +48,7 @@ export class KeptState {
   /** By key: what a fix has run for, until it is reported. The key may be suspended before that. */
   readonly #fixed = new Map<string, ReadonlySet<string>>();
   readonly #baselines = new Map<string, Map<string, Baseline>>();
-  readonly #turns = new Turns();
+  readonly #turns = new KeyedMutex();
 
   constructor(commands: CommandRunner) {
     this.#commands = commands;

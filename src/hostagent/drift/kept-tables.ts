@@ -1,4 +1,4 @@
-import { Turns } from '../../base/turns.ts';
+import { KeyedMutex } from '../../base/keyed-mutex.ts';
 import type { CommandRunner } from '../exec/command.ts';
 import { isHostError } from '../exec/host-error.ts';
 import { listLinks } from '../network/list-links.ts';
@@ -42,7 +42,7 @@ export class KeptTables {
   onRestored: ((tables: readonly WantedTable[]) => void) | undefined;
   readonly #commands: CommandRunner;
   readonly #tables = new Map<string, Kept>();
-  readonly #turns = new Turns();
+  readonly #turns = new KeyedMutex();
 
   constructor(commands: CommandRunner) {
     this.#commands = commands;

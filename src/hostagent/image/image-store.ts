@@ -8,11 +8,11 @@ import { pipeline } from 'node:stream/promises';
 import type { Image } from '../../api/generated/image.ts';
 import { diskHeaderBytes } from '../../api/image/disk-format.ts';
 import { batchChunks } from '../../base/batch-chunks.ts';
+import { replaceFile } from '../../base/replace-file.ts';
 import { systemCodeOf } from '../../base/system-code-of.ts';
 import type { CommandRunner } from '../exec/command.ts';
 import { HostError, hostErrorFrom } from '../exec/host-error.ts';
 import { listDirectory } from '../exec/list-directory.ts';
-import { writeFileAtomic } from '../exec/write-file-atomic.ts';
 import type { VolumeImage } from '../storage/driver.ts';
 import { isHostFailure } from './is-host-failure.ts';
 import { checkSplit } from './check-split.ts';
@@ -210,7 +210,7 @@ async function receive(
       ...(metadataBytes === undefined ? {} : { metadataBytes }),
       ...(type && { type }),
     };
-    await writeFileAtomic(join(draft, manifestFile), JSON.stringify(manifest));
+    await replaceFile(join(draft, manifestFile), JSON.stringify(manifest));
     const target = pathIn(deps.directory, digest);
     await rename(draft, target).catch(async (error: unknown) => {
       // A concurrent import may have stored the same content.

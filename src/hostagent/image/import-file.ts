@@ -54,7 +54,7 @@ export async function openImportFile(
 
 async function locate(directory: string, { namespace, file }: ImportFile): Promise<string> {
   const own = join(directory, namespace, file);
-const shared = join(directory, 'default', file);
+  const shared = join(directory, 'default', file);
   // Errors are ignored here. The fallback is the namespace's own path, and opening that reports them.
   const [ownEntry, sharedEntry] = await Promise.all(
     [own, shared].map((path) => lstat(path).catch(() => undefined)),

@@ -150,7 +150,7 @@ function mayAwaitUpload({ clock, hasUpload }: ImportDeps, stored: Image): boolea
 
 function noteFailure({ clock, failures }: ImportDeps, stored: Image, error: unknown): number {
   const key = keyOf(stored);
-const desired = attemptOf(stored);
+  const desired = attemptOf(stored);
   const before = failures.get(key);
   const count = isDeepStrictEqual(before?.desired, desired) ? (before?.count ?? 0) + 1 : 0;
   const backoffMs = Math.min(

@@ -29,7 +29,7 @@ import type { InstancePlan } from './plan.ts';
 import { detachRemovedNics, type DetachNicsDeps } from './spec/removed-nics.ts';
 import {
   resolveInstance,
-  listSoundDevices,
+  listResolvableDevices,
   type InstanceParts,
   type Resolution,
 } from './spec/resolve-instance.ts';
@@ -287,7 +287,7 @@ async function endStaleNat(deps: ApplyPlanDeps, pass: Pass, signal: AbortSignal)
   if (state !== 'Running' || runsWith === undefined) return;
   const proxies = runsWith.devices.filter((device) => 'natRules' in device);
   if (proxies.length === 0) return;
-  const sound = listSoundDevices(stored, world);
+  const sound = listResolvableDevices(stored, world);
   const stale = proxies.filter((proxy) => !sound.some((device) => isDeepStrictEqual(device, proxy)));
   if (stale.length === 0) return;
   pass.plan = { steps: stale.map((device) => ({ action: 'unplug', name, device })) };

@@ -1,5 +1,5 @@
 import type { Instance } from '../../api/generated/instance.ts';
-import { isGivenUp } from '../../api/healing/is-given-up.ts';
+import { isForceRemoved } from '../../api/healing/is-given-up.ts';
 import { isUnclaimed } from '../../api/healing/run-lease.ts';
 import { findLiveRequest } from '../../api/link/live-transfer.ts';
 import { defaultNamespace, instanceFinalizer } from '../../api/names.ts';
@@ -15,7 +15,7 @@ import { leave } from '../move/leave.ts';
 import { moveLiveOverLink, type LinkedLiveDeps } from '../move/linked-live.ts';
 import { settleCopy } from '../move/settle-copy.ts';
 import { stopForHandover, type HandoverDeps } from '../move/stop-for-handover.ts';
-import { takeUpDisk, type TakeUpDeps } from '../move/take-up-disk.ts';
+import { takeOverDisk, type TakeOverDeps } from '../move/take-over-disk.ts';
 import { converge, type ConvergeDeps } from './converge.ts';
 import { type SwapRootDeps, swapRootDisk } from './disk/swap-root-disk.ts';
 import type { Watches, Uses } from './instance-tools.ts';
@@ -34,7 +34,7 @@ type InstanceAgentDeps = ArriveDeps &
   LinkedLiveDeps &
   RemoveDeletedDeps &
   SwapRootDeps &
-  TakeUpDeps &
+  TakeOverDeps &
   Watches<'arriving' | 'leaving'>;
 
 /** Returns undefined to go on to the next step, or a result to end this reconcile. */
@@ -51,7 +51,7 @@ const wait: WorkResult = {};
 const placedSteps: readonly Step[] = [
   // Nothing runs until this member has claimed the instance's run lease. Not even a live-migrated VM is thawed.
   (_deps, stored) => (isUnclaimed(stored) ? wait : undefined),
-  takeUpDisk,
+  takeOverDisk,
   swapRootDisk,
   finishJoin,
   (deps, stored, signal) =>
@@ -68,7 +68,7 @@ const placedSteps: readonly Step[] = [
 const deletionSteps: readonly Step[] = [
   (deps, stored) => (mayRemove(deps, stored) ? undefined : wait),
   drainInstance,
-  takeUpDisk,
+  takeOverDisk,
   swapRootDisk,
   giveBack,
   removeDeleted,
@@ -117,7 +117,7 @@ function forgetProbesAndDrain({ drains, health, liveness }: InstanceAgentDeps, k
 function mayRemove({ informers, memberName }: InstanceAgentDeps, { metadata }: Instance): boolean {
   // A member that is removed by force keeps its data until an administrator resets it.
   const own = informers.members.get(memberName)?.metadata;
-  if (own?.deletionTimestamp !== undefined && isGivenUp(own)) return false;
+  if (own?.deletionTimestamp !== undefined && isForceRemoved(own)) return false;
   return metadata.finalizers?.includes(instanceFinalizer) === true;
 }
 

@@ -3,11 +3,11 @@ import type { Instance } from '../../api/generated/instance.ts';
 import type { Profile } from '../../api/generated/profile.ts';
 import { expandInstance } from '../../api/instance/expand-instance.ts';
 import { defaultNamespace } from '../../api/names.ts';
-import { keyOf, keyBeside } from '../../api/resource.ts';
+import { keyOf, keyInNamespaceOf } from '../../api/resource.ts';
 import type { Clock } from '../../base/clock.ts';
 import { describeError } from '../../base/describe-error.ts';
 import type { Logger } from '../../base/logger.ts';
-import { mayBeTwin } from '../move/may-be-twin.ts';
+import { mayBePausedByMove } from '../move/paused-by-move.ts';
 import type { InstanceDriver } from './driver.ts';
 import type { InstanceRecords } from './instance-records.ts';
 import { instanceHostName, parseInstanceHostName, volumeName } from './names.ts';
@@ -41,7 +41,7 @@ export function listStopOrders(
 ): ReadonlyMap<string, StopOrder> {
   const byKey = new Map(profiles.map((profile) => [keyOf(profile), profile]));
   const bootOf = afterDependencies((instance) => {
-    const expansion = expandInstance(instance, (name) => byKey.get(keyBeside(instance, name)));
+    const expansion = expandInstance(instance, (name) => byKey.get(keyInNamespaceOf(instance, name)));
     return bootSettings(expansion.kind === 'expanded' ? expansion.instance.boot : (instance.spec.boot ?? {}));
   }, indexDependencies(instances));
   return new Map(
@@ -107,7 +107,7 @@ async function findGraceMs(
 ): Promise<number> {
   const observed = await driver.observe(name, signal);
   if (observed?.spec?.machine === undefined) return shutdownMs;
-  if (mayBeTwin(observed, await records.get(volumeName(name, observed.uid)))) return 0;
+  if (mayBePausedByMove(observed, await records.get(volumeName(name, observed.uid)))) return 0;
   // A VM that is killed while saving its memory would have neither its memory nor a clean disk.
   return observed.spec.keepsMemory === true ? maxMs : shutdownMs;
 }

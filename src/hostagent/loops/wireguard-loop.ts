@@ -47,8 +47,8 @@ export function createWireGuardLoop(
   let passes = 0;
   const queue = queueOf(deps, 'WireGuard', 1, async (_key, signal) => {
     const cluster = clusters.get(clusterName);
-const member = members.get(memberName);
-const device = host.wireGuard;
+    const member = members.get(memberName);
+    const device = host.wireGuard;
     // A member that has lost its objects must not fall back to clear text, nor lose its key.
     if (cluster === undefined || member === undefined || device === undefined) return undefined;
     const isOn = findWireGuardPort(cluster) !== undefined;

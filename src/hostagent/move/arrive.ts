@@ -4,7 +4,7 @@ import type { StorageVolume } from '../../api/generated/storage-volume.ts';
 import { isSetBackSince } from '../../api/healing/run-lease.ts';
 import { readLiveLimits } from '../../api/placement/live-move.ts';
 import { enterPhase } from '../../api/placement/move-phases.ts';
-import { findKeptPool, joinsDisks, listComingVolumes, type Move } from '../../api/placement/move.ts';
+import { findKeptPool, joinsDisks, listIncomingVolumes, type Move } from '../../api/placement/move.ts';
 import { keyOf } from '../../api/resource.ts';
 import type { WorkResult } from '../../runtime/work-queue.ts';
 import { commitStatus, uidOf } from '../agent-tools.ts';
@@ -214,7 +214,7 @@ async function requireParts(
   stored: Instance,
   joined?: readonly StorageVolume[],
 ): Promise<InstanceParts> {
-  const comingVolumes = joined === undefined ? listComingVolumes(stored.status?.move) : [];
+  const comingVolumes = joined === undefined ? listIncomingVolumes(stored.status?.move) : [];
   const world = withJoinedVolumes(worldOf(deps, stored.metadata), joined);
   const resolution = resolveInstance(stored, { ...world, comingVolumes });
   if (resolution.kind === 'blocked') throw new HostError('Unavailable', resolution.message);

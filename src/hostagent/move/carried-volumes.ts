@@ -1,7 +1,7 @@
 import { findCondition } from '../../api/conditions.ts';
 import type { Instance } from '../../api/generated/instance.ts';
-import { isHandedOver, listComingVolumes } from '../../api/placement/move.ts';
-import { keyBeside } from '../../api/resource.ts';
+import { isHandedOver, listIncomingVolumes } from '../../api/placement/move.ts';
+import { keyInNamespaceOf } from '../../api/resource.ts';
 import { HostError } from '../exec/host-error.ts';
 import type { Uses, Watches } from '../instance/instance-tools.ts';
 import { hostNameOf } from '../instance/names.ts';
@@ -17,7 +17,7 @@ export async function areVolumesIdle(
   signal: AbortSignal,
 ): Promise<boolean> {
   for (const { name } of stored.status?.move?.volumes ?? []) {
-    const volume = informers.volumes.get(keyBeside(stored, name));
+    const volume = informers.volumes.get(keyInNamespaceOf(stored, name));
     if (volume?.status?.move?.instance !== stored.metadata.name || disks.isBusy(volumeIdOf(volume)))
       return false;
     const [user] = await listVolumeUsers(driver, volume.status.path ?? '', signal);
@@ -35,7 +35,7 @@ export function isSharedVolumeBusy(
   stored: Instance,
 ): boolean {
   return (stored.status?.move?.sharedVolumes ?? []).some((name) => {
-    const volume = informers.volumes.get(keyBeside(stored, name));
+    const volume = informers.volumes.get(keyInNamespaceOf(stored, name));
     return volume !== undefined && disks.isBusy(volumeIdOf(volume));
   });
 }
@@ -50,7 +50,7 @@ export async function requireSoleUser(
   signal: AbortSignal,
 ): Promise<void> {
   for (const name of stored.status?.move?.sharedVolumes ?? []) {
-    const path = informers.volumes.get(keyBeside(stored, name))?.status?.path;
+    const path = informers.volumes.get(keyInNamespaceOf(stored, name))?.status?.path;
     const users = path === undefined ? [] : await listVolumeUsers(driver, path, signal);
     const other = users.find((user) => user !== hostNameOf(stored));
     if (other !== undefined)
@@ -62,10 +62,10 @@ export async function requireSoleUser(
 export function awaitsVolumes(deps: WorldDeps, stored: Instance): boolean {
   const move = stored.status?.move;
   const isOnItsWay = (name: string): boolean => {
-    const volume = deps.informers.volumes.get(keyBeside(stored, name));
+    const volume = deps.informers.volumes.get(keyInNamespaceOf(stored, name));
     return volume === undefined || findCondition(volume.status, 'Ready')?.reason === 'Moving';
   };
-  if (!isHandedOver(move) || move?.live === true || !listComingVolumes(move).some(isOnItsWay)) return false;
+  if (!isHandedOver(move) || move?.live === true || !listIncomingVolumes(move).some(isOnItsWay)) return false;
   // The volume may have been detached and deleted instead.
   const resolution = resolveInstance(stored, worldOf(deps, stored.metadata));
   return resolution.kind === 'blocked' && resolution.reason === 'VolumeNotReady';

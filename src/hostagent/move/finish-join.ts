@@ -1,7 +1,7 @@
 import type { Instance } from '../../api/generated/instance.ts';
 import { expandPresent } from '../../api/instance/expand-instance.ts';
 import { isHandedOver } from '../../api/placement/move.ts';
-import { keyBeside } from '../../api/resource.ts';
+import { keyInNamespaceOf } from '../../api/resource.ts';
 import { describeError } from '../../base/describe-error.ts';
 import { uidOf } from '../agent-tools.ts';
 import { isHostError } from '../exec/host-error.ts';
@@ -11,7 +11,7 @@ import { hostNameOf, volumeName } from '../instance/names.ts';
 import { worldOf, type WorldDeps } from '../instance/spec/world-of.ts';
 import { claimVolume } from '../storage/shared/claim-volume.ts';
 import { hasArrived, isReleaseOverdue } from './joined-disks.ts';
-import { isStillOwn } from './take-up-disk.ts';
+import { isStillOwn } from './take-over-disk.ts';
 
 export type FinishJoinDeps = Uses<'clock' | 'clusterApi' | 'disks' | 'driver' | 'events' | 'records'> &
   WorldDeps;
@@ -65,7 +65,7 @@ function haveVolumesArrived(deps: WorldDeps, stored: Instance, { volumes }: Join
   const { devices } = expandPresent(stored, worldOf(deps, stored.metadata).getProfile);
   return volumes.every(
     ({ metadata: { name } }) =>
-      hasArrived(deps.informers.volumes.get(keyBeside(stored, name))) ||
+      hasArrived(deps.informers.volumes.get(keyInNamespaceOf(stored, name))) ||
       devices.values().every(({ disk }) => disk?.volume !== name),
   );
 }

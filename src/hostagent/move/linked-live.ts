@@ -201,7 +201,7 @@ async function requireOwnDisk(
   parts: InstanceParts,
 ): Promise<void> {
   const pool = parts.pool.metadata.name;
-const record = await records.get(volume);
+  const record = await records.get(volume);
   const isMade = typeof record === 'object' && record.disk?.isMade === true && record.disk.pool === pool;
   if (!isMade || parts.machine === undefined || (await disks.isShared(pool)))
     throw new HostError(

@@ -20,8 +20,8 @@ export function buildNetworkSpec(network: Network, memberName: string, cluster?:
   const externalInterfaces = part?.externalInterfaces ?? [];
   const node = findNode(network, memberName);
   const ipv4 = buildIpv4(network, node);
-const ipv6 = buildIpv6(network, node);
-const tunnel = encrypt(buildTunnel(network, node), memberName, cluster);
+  const ipv6 = buildIpv6(network, node);
+  const tunnel = encrypt(buildTunnel(network, node), memberName, cluster);
   const peers = network.status?.peers?.map(networkInterfaceName);
   const parent = parentOn(network, memberName);
   return {

@@ -1,13 +1,13 @@
 import { mkdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
+import { replaceFile } from '../../base/replace-file.ts';
 import { runAll } from '../../base/run-all.ts';
-import { Turns } from '../../base/turns.ts';
+import { KeyedMutex } from '../../base/keyed-mutex.ts';
 import { keptTablesOf } from '../drift/kept-tables.ts';
 import type { CommandRunner } from '../exec/command.ts';
 import { HostError, isHostError } from '../exec/host-error.ts';
 import { listDirectory } from '../exec/list-directory.ts';
 import { readText } from '../exec/read-text.ts';
-import { writeFileAtomic } from '../exec/write-file-atomic.ts';
 import type { NetworkRef, RenderedText } from './driver.ts';
 import { isOwnedByOtherNetwork, markOf } from './network-mark.ts';
 import { parsePortDigests, removePortRules } from './port-rules.ts';
@@ -41,7 +41,7 @@ const probe = `table netdev muster.probe {
 `;
 
 // Serializes by NIC file, across all drivers: a NIC's next network may write the file while its former one removes it.
-const turns = new Turns();
+const turns = new KeyedMutex();
 
 export function createPortGuard(commands: CommandRunner, directory: string): PortGuard {
   const pathOf = (id: string): string => join(directory, id);
@@ -69,7 +69,7 @@ export function createPortGuard(commands: CommandRunner, directory: string): Por
         tables.keep(text, { isPending: true });
         if ((await readText(pathOf(id))) === text) return;
         await mkdir(directory, { recursive: true, mode: 0o700 });
-        await writeFileAtomic(pathOf(id), text, 0o600);
+        await replaceFile(pathOf(id), text, 0o600);
       }),
 
     async enforce(ids, signal, bridge) {

@@ -27,7 +27,7 @@ export function buildOpenPort(id: string, rates: PortRates = {}): RenderedText {
   return sign((digest) => render(id, [], 'accept', rates, digest));
 }
 
-export function buildBarredPort(id: string): RenderedText {
+export function buildBlockedPort(id: string): RenderedText {
   return sign((digest) => render(id, [], 'drop', {}, digest));
 }
 

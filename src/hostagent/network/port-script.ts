@@ -1,8 +1,8 @@
 import { mkdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
+import { replaceFile } from '../../base/replace-file.ts';
 import type { Command } from '../exec/command.ts';
 import { readText } from '../exec/read-text.ts';
-import { writeFileAtomic } from '../exec/write-file-atomic.ts';
 
 /**
  * Returns the path of the script that connects a NIC without a bridge. It runs whenever the host-side interface
@@ -23,7 +23,7 @@ export async function putPortScript(
   const text = ['set -e', ...lines, ''].join('\n');
   if ((await readText(portScriptOf(portsDirectory, id))) === text) return false;
   await mkdir(portsDirectory, { recursive: true, mode: 0o700 });
-  await writeFileAtomic(portScriptOf(portsDirectory, id), text, 0o600);
+  await replaceFile(portScriptOf(portsDirectory, id), text, 0o600);
   return true;
 }
 

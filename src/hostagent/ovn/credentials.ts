@@ -1,8 +1,8 @@
 import { createHash, createPublicKey, generateKeyPairSync } from 'node:crypto';
 import { join } from 'node:path';
 import type { OvnCredentials } from '../../api/network/ovn.ts';
+import { replaceFile } from '../../base/replace-file.ts';
 import { readText } from '../exec/read-text.ts';
-import { writeFileAtomic } from '../exec/write-file-atomic.ts';
 
 /** Credentials as files. */
 export interface TlsFiles {
@@ -20,7 +20,7 @@ export async function ensureOwnKey(directory: string): Promise<{ keyPem: string;
   if (keyPem === '') {
     const { privateKey } = generateKeyPairSync('ec', { namedCurve: 'prime256v1' });
     keyPem = privateKey.export({ type: 'pkcs8', format: 'pem' }).toString();
-    await writeFileAtomic(path, keyPem);
+    await replaceFile(path, keyPem);
   }
   return { keyPem, publicKeyPem: createPublicKey(keyPem).export({ type: 'spki', format: 'pem' }).toString() };
 }
@@ -31,7 +31,7 @@ export async function ensureTlsFiles(
 ): Promise<TlsFiles> {
   const keep = async (name: string, text: string): Promise<string> => {
     const path = join(directory, name);
-    if ((await readText(path)) !== text) await writeFileAtomic(path, text);
+    if ((await readText(path)) !== text) await replaceFile(path, text);
     return path;
   };
   const paths = [

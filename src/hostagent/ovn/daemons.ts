@@ -1,11 +1,11 @@
 import { rename, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Clock } from '../../base/clock.ts';
+import { replaceFile } from '../../base/replace-file.ts';
 import type { CommandRunner } from '../exec/command.ts';
 import { findProgram } from '../exec/find-program.ts';
 import { readText } from '../exec/read-text.ts';
 import { findService, stopService, type Service } from '../exec/service.ts';
-import { writeFileAtomic } from '../exec/write-file-atomic.ts';
 
 export interface OvnTools {
   readonly commands: CommandRunner;
@@ -45,7 +45,7 @@ export async function ensureDaemon(tools: OvnTools, daemon: Daemon, signal: Abor
     return pid;
   }
   await stopDaemon(tools, name, signal);
-  await writeFileAtomic(file('started'), wanted);
+  await replaceFile(file('started'), wanted);
   const places = [`OVS_RUNDIR=${switchDirectory}`, `OVN_RUNDIR=${directory}`];
   // The monitor restarts the daemon after a crash, even while musterd is down.
   const manner = ['--detach', '--monitor', '-vconsole:err', '-vsyslog:off'];

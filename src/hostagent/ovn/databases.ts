@@ -4,8 +4,8 @@ import type { ClusterStatusOvnDatabase } from '../../api/generated/cluster.ts';
 import type { MemberStatusOvnDatabase } from '../../api/generated/member.ts';
 import { formatRemote, ovnDatabases, type OvnDatabase } from '../../api/network/ovn.ts';
 import { isThere } from '../../base/is-there.ts';
+import { replaceFile } from '../../base/replace-file.ts';
 import { readText } from '../exec/read-text.ts';
-import { writeFileAtomic } from '../exec/write-file-atomic.ts';
 import type { TlsFiles } from './credentials.ts';
 import { control, findDaemon, ensureDaemon, stopDaemon, type OvnTools } from './daemons.ts';
 import { findSchema } from './open-switch.ts';
@@ -47,7 +47,7 @@ export async function reconcileDatabases(
   if ((await readText(seatFile)) !== seat) {
     await removeDatabases(tools, signal);
     await mkdir(directoryOf(tools), { recursive: true, mode: 0o700 });
-    await writeFileAtomic(seatFile, seat);
+    await replaceFile(seatFile, seat);
   }
   const states: RaftStatus[] = [];
   for (const database of both) states.push(await reconcileServer(tools, database, desired, signal));

@@ -56,7 +56,7 @@ export async function ensureOwnSwitch(
 ): Promise<Switch> {
   const { commands, directory } = tools;
   const file = join(directory, 'switch.db');
-const socket = join(directory, 'db.sock');
+  const socket = join(directory, 'db.sock');
   const schema = await findSchema('openvswitch/vswitch');
   const run = (program: string, ...args: string[]) => commands.run({ program, args }, signal);
   if (!(await isThere(file))) {

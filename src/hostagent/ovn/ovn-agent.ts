@@ -47,7 +47,7 @@ export function createOvnAgent(deps: OvnAgentDeps): Reconcile {
   const describeState = (): string => (ovn.state.kind === 'up' ? ovn.state.revision : ovn.state.message);
   return async (_key, signal) => {
     const cluster = clusters.get(clusterName);
-const member = members.get(memberName);
+    const member = members.get(memberName);
     if (cluster === undefined || member === undefined) return undefined;
     if (cluster.status?.ovn === undefined && !networks.list().some(isOvn)) {
       if (await deps.hasParts()) return { recheckMs: settledMs };

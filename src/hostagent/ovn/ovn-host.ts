@@ -5,7 +5,7 @@ import { describeError } from '../../base/describe-error.ts';
 import { isThere } from '../../base/is-there.ts';
 import { canonicalIp } from '../../base/net/canonical-ip.ts';
 import { readOnce } from '../../base/read-once.ts';
-import { Turns } from '../../base/turns.ts';
+import { KeyedMutex } from '../../base/keyed-mutex.ts';
 import { keptStateOf } from '../drift/kept-state.ts';
 import { loadModule } from '../exec/load-module.ts';
 import { HostError } from '../exec/host-error.ts';
@@ -26,13 +26,13 @@ import {
 } from './open-switch.ts';
 import { keepProbeBridge, probeBridge, removeProbeBridge } from './probe-bridge.ts';
 import {
-  buildDetour,
+  buildTunnelRoute,
   buildTunnelGuard,
   detourTable,
   guardTable,
-  makeDetour,
+  createTunnelRoute,
   tunnelBridge,
-  expectDetour,
+  expectTunnelRoute,
 } from './tunnels.ts';
 import { reconcileUplinks, type Uplink } from './uplinks.ts';
 
@@ -59,7 +59,7 @@ export class OvnHost {
   state: ChassisState = { kind: 'waiting', message: 'waiting for OVN to start' };
   #guardsLoaded = 0;
   readonly #hostSwitch: HostSwitchWatch;
-  readonly #turns = new Turns();
+  readonly #turns = new KeyedMutex();
   readonly #hasModule: () => Promise<boolean>;
 
   constructor(tools: OvnTools) {
@@ -107,13 +107,17 @@ export class OvnHost {
     const isUserspace = vswitch.datapathType === 'netdev';
     if (isUserspace) {
       const kept = keptStateOf(commands);
-      const isLoaded = keepIfLoaded(commands, tables, buildDetour({ address, underlay }, links, vswitch));
+      const isLoaded = keepIfLoaded(
+        commands,
+        tables,
+        buildTunnelRoute({ address, underlay }, links, vswitch),
+      );
       if (!isLoaded || kept.listMissing().has(detourTable)) {
         await kept.auditAndSuspend(detourTable, signal);
-        await makeDetour(tools, vswitch, { address, underlay }, signal);
+        await createTunnelRoute(tools, vswitch, { address, underlay }, signal);
       }
       const owner = { kind: 'Member', name: 'ovn' } as const;
-      kept.keep(detourTable, { owner, groups: expectDetour(address), version: address });
+      kept.keep(detourTable, { owner, groups: expectTunnelRoute(address), version: address });
       await kept.recheck(owner, signal);
     }
     const { working, mappings, problems } = await reconcileUplinks(

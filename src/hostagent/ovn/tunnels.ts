@@ -53,7 +53,7 @@ export function buildTunnelGuard(tunnelAddresses: readonly string[]): Table {
   ]);
 }
 
-export interface Detour {
+export interface TunnelRoute {
   readonly address: string;
   /** The interface that has the address. */
   readonly underlay: Link;
@@ -64,10 +64,10 @@ export interface Detour {
  * tunnel address. Instead of moving the host's interface there, the bridge gets a passive copy of the address,
  * and the host forwards only the tunnel packets to it (ADR 136).
  */
-export async function makeDetour(
+export async function createTunnelRoute(
   tools: OvnTools,
   vswitch: Switch,
-  detour: Detour,
+  detour: TunnelRoute,
   signal: AbortSignal,
 ): Promise<void> {
   const { commands } = tools;
@@ -118,7 +118,11 @@ export async function makeDetour(
     signal,
   );
   await addRoute(tools, vswitch, signal);
-  await loadRules(commands, buildDetour(detour, await listLinks(commands, signal), vswitch).text, signal);
+  await loadRules(
+    commands,
+    buildTunnelRoute(detour, await listLinks(commands, signal), vswitch).text,
+    signal,
+  );
 }
 
 /** Retries, because the switch rejects the route until it has seen the bridge's address. */
@@ -150,8 +154,8 @@ async function addRoute(tools: OvnTools, vswitch: Switch, signal: AbortSignal): 
  * This table is loaded last, so its presence proves that the detour is complete. Its digest includes the
  * switch's PID, because a restarted switch loses its route.
  */
-export function buildDetour(
-  { address, underlay }: Detour,
+export function buildTunnelRoute(
+  { address, underlay }: TunnelRoute,
   links: ReadonlyMap<string, Link>,
   { pid }: Switch,
 ): Table {
@@ -168,8 +172,8 @@ export function buildDetour(
   );
 }
 
-/** Returns what `makeDetour` has set. Only that restores an address, because the switch loses its route with it. */
-export function expectDetour(address: string): readonly ExpectationGroup[] {
+/** Returns what `createTunnelRoute` has set. Only that restores an address, because the switch loses its route with it. */
+export function expectTunnelRoute(address: string): readonly ExpectationGroup[] {
   const links = [
     ...[tunnelBridge, wire].flatMap((name) => [expectLink(name), expectUp(name)]),
     ...[`${inner.address}/30`, `${address}/32`].map((one) => expectAddress(tunnelBridge, one)),

@@ -3,7 +3,7 @@ import type { ClusterStatusShutdown } from '../../api/generated/cluster.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import type { MemberStatus, MemberStatusShutdown } from '../../api/generated/member.ts';
 import { members, instances } from '../../api/generated/resources.ts';
-import { isUnheard } from '../../api/healing/is-unheard.ts';
+import { isMemberOffline } from '../../api/healing/is-member-offline.ts';
 import { clusterName } from '../../api/names.ts';
 import { createDeadline } from '../../base/deadline.ts';
 import { pause } from '../../runtime/backoff.ts';
@@ -84,7 +84,7 @@ async function followShutdown(deps: HostAgentDeps, informers: Watched, signal: A
     if (request === undefined) return;
     if (progress.state === 'PoolsClosed' && state !== 'ClosingPools')
       progress = { state: 'CephStopped', failed: !(await stopCeph(deps, { isClusterWide: true })) };
-    if (!isUnheard(informers.members.get(deps.memberName)))
+    if (!isMemberOffline(informers.members.get(deps.memberName)))
       await reportStopped(deps, informers.instances.list(), signal);
     const reported = informers.members.get(deps.memberName)?.status?.shutdown;
     if (reported?.request !== request || reported.state !== progress.state)

@@ -1,9 +1,9 @@
 import { randomUUID } from 'node:crypto';
 import { join } from 'node:path';
+import { replaceFile } from '../../base/replace-file.ts';
 import { sha256Hex } from '../../base/sha256-hex.ts';
 import { readBootId } from '../exec/process-identity.ts';
 import { readText } from '../exec/read-text.ts';
-import { writeFileAtomic } from '../exec/write-file-atomic.ts';
 
 const fileName = 'last-shutdown';
 
@@ -15,5 +15,5 @@ export async function readHostBoot(recordsDirectory: string): Promise<string> {
 
 /** Records a shutdown, so that musterd's next start counts as a host boot even if the kernel keeps running (a soft reboot). */
 export function noteShutdown(recordsDirectory: string): Promise<void> {
-  return writeFileAtomic(join(recordsDirectory, fileName), randomUUID());
+  return replaceFile(join(recordsDirectory, fileName), randomUUID());
 }

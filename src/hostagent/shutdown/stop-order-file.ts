@@ -2,7 +2,7 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { isJsonObject } from '../../base/json-object.ts';
-import { writeFileAtomic } from '../exec/write-file-atomic.ts';
+import { replaceFile } from '../../base/replace-file.ts';
 import { defaultStopOrder, type StopOrder } from '../instance/stop-instances.ts';
 
 /** The boot priority and grace period of each instance, keyed by its name on this host. */
@@ -32,5 +32,5 @@ export async function readStopOrders(recordsDirectory: string): Promise<StopOrde
 export async function writeStopOrders(recordsDirectory: string, orders: StopOrders): Promise<void> {
   const special = new Map([...orders].filter(([, order]) => !isDeepStrictEqual(order, defaultStopOrder)));
   if (isDeepStrictEqual(special, await readStopOrders(recordsDirectory))) return;
-  await writeFileAtomic(join(recordsDirectory, fileName), JSON.stringify(Object.fromEntries(special)));
+  await replaceFile(join(recordsDirectory, fileName), JSON.stringify(Object.fromEntries(special)));
 }

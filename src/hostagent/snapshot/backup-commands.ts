@@ -2,12 +2,12 @@ import { finished } from 'node:stream/promises';
 import type { Instance } from '../../api/generated/instance.ts';
 import type { Profile } from '../../api/generated/profile.ts';
 import { expandPresent } from '../../api/instance/expand-instance.ts';
-import { keyBeside, keyOf, parseKey } from '../../api/resource.ts';
+import { keyInNamespaceOf, keyOf, parseKey } from '../../api/resource.ts';
 import { TenantText } from '../../api/tenant-text.ts';
 import { createDeadline } from '../../base/deadline.ts';
 import { describeError } from '../../base/describe-error.ts';
 import { orAborted } from '../../base/or-aborted.ts';
-import { Turns } from '../../base/turns.ts';
+import { KeyedMutex } from '../../base/keyed-mutex.ts';
 import type { Informer } from '../../runtime/informer.ts';
 import type { WorkResult } from '../../runtime/work-queue.ts';
 import { uidOf, type AgentTools } from '../agent-tools.ts';
@@ -54,7 +54,7 @@ const maxOutputChars = 300;
 /** Runs the commands of `spec.backup`. Instances are identified by their names on this host. */
 export class BackupCommands {
   readonly #deps: BackupCommandsDeps;
-  readonly #turns = new Turns();
+  readonly #turns = new KeyedMutex();
   /** The instances between `runBefore` and `runAfter`. */
   readonly #active = new Set<string>();
 
@@ -121,7 +121,10 @@ export class BackupCommands {
   }
 
   #readSettings(instance: Instance) {
-    return expandPresent(instance, (name) => this.#deps.profiles.get(keyBeside(instance, name))).backup ?? {};
+    return (
+      expandPresent(instance, (name) => this.#deps.profiles.get(keyInNamespaceOf(instance, name))).backup ??
+      {}
+    );
   }
 
   /** Returns false if the instance cannot run the command yet, as when it is frozen or stopped. */

@@ -1,11 +1,11 @@
-import { keyBeside } from '../../api/resource.ts';
+import { keyInNamespaceOf } from '../../api/resource.ts';
 import { orAborted } from '../../base/or-aborted.ts';
 import { HostError } from '../exec/host-error.ts';
 import type { InstanceDisks } from '../instance/disk/instance-disks.ts';
 import type { InstanceDriver } from '../instance/driver.ts';
 import type { HeldVolumeDeps } from '../volume/is-volume-held.ts';
 import type { GroupPart } from './freeze-writers.ts';
-import { describeTaking } from './source-disk.ts';
+import { describeSnapshotJob } from './source-disk.ts';
 
 interface MemoryDeps extends HeldVolumeDeps {
   readonly disks: Pick<InstanceDisks, 'gate'>;
@@ -20,10 +20,10 @@ export async function copyWithMemory(
   signal: AbortSignal,
 ): Promise<void> {
   const { of } = stored.spec;
-  const owner = placed.get(keyBeside(stored, of.name));
+  const owner = placed.get(keyInNamespaceOf(stored, of.name));
   const isMachine = of.kind === 'Instance' && (owner === undefined || owner.spec.type === 'virtual-machine');
   if (instances.memory === undefined || !isMachine) throw refuseStateful();
-  using closure = disks.gate.close(disk, describeTaking(stored));
+  using closure = disks.gate.close(disk, describeSnapshotJob(stored));
   await orAborted(closure.settled, signal);
   await instances.memory.withSaved(disk, copy, new AbortController().signal);
 }

@@ -1,6 +1,6 @@
 import { snapshots } from '../../api/generated/resources.ts';
 import type { Snapshot } from '../../api/generated/snapshot.ts';
-import { keyBeside } from '../../api/resource.ts';
+import { keyInNamespaceOf } from '../../api/resource.ts';
 import type { InstanceRecords } from '../instance/instance-records.ts';
 import type { RecordStore } from '../record-store.ts';
 import type { SnapshotRef } from '../storage/driver.ts';
@@ -57,7 +57,7 @@ async function findShape(
   volume: string,
 ): Promise<Pick<ForeignOrigin, 'isDisk' | 'sizeBytes'>> {
   const { kind, name } = snapshot.spec.of;
-  const key = keyBeside(snapshot, name);
+  const key = keyInNamespaceOf(snapshot, name);
   if (kind === 'StorageVolume') {
     const isDisk = (volumes.get(key)?.spec.contentType ?? 'filesystem') !== 'filesystem';
     return { isDisk, sizeBytes: isDisk ? undefined : (await volumeRecords.get(volume))?.sizeBytes };

@@ -3,7 +3,7 @@ import type { Profile } from '../../api/generated/profile.ts';
 import type { Snapshot } from '../../api/generated/snapshot.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
 import { expandPresent } from '../../api/instance/expand-instance.ts';
-import { formatKey, keyBeside } from '../../api/resource.ts';
+import { formatKey, keyInNamespaceOf } from '../../api/resource.ts';
 import { orAborted } from '../../base/or-aborted.ts';
 import type { Informer } from '../../runtime/informer.ts';
 import type { AgentTools } from '../agent-tools.ts';
@@ -14,7 +14,7 @@ import { parseInstanceHostName } from '../instance/names.ts';
 import type { SnapshotRef } from '../storage/driver.ts';
 import type { HeldVolumeDeps } from '../volume/is-volume-held.ts';
 import { listVolumeUsers } from '../volume/volume-users.ts';
-import { describeTaking } from './source-disk.ts';
+import { describeSnapshotJob } from './source-disk.ts';
 
 export interface FreezeDeps extends HeldVolumeDeps, Pick<AgentTools, 'clock'> {
   readonly disks: Pick<InstanceDisks, 'gate'>;
@@ -45,7 +45,9 @@ export async function freezeWriters(
 ): Promise<boolean> {
   const { clock, disks, instances } = deps;
   using stack = new DisposableStack();
-  const closures = parts.map(({ disk, stored }) => stack.use(disks.gate.close(disk, describeTaking(stored))));
+  const closures = parts.map(({ disk, stored }) =>
+    stack.use(disks.gate.close(disk, describeSnapshotJob(stored))),
+  );
   await orAborted(Promise.all(closures.map(({ settled }) => settled)), signal);
   const users = new Map<GroupPart, readonly string[]>();
   for (const part of parts) users.set(part, await listUsers(deps, part, signal));
@@ -84,7 +86,7 @@ export function findOwner(
   snapshot: Snapshot,
 ): Instance | StorageVolume | undefined {
   const { kind, name } = snapshot.spec.of;
-  return (kind === 'Instance' ? placed : volumes).get(keyBeside(snapshot, name));
+  return (kind === 'Instance' ? placed : volumes).get(keyInNamespaceOf(snapshot, name));
 }
 
 async function listUsers(
@@ -99,7 +101,7 @@ function readLimitMs({ placed, profiles }: FreezeDeps, hostName: string): number
   const name = parseInstanceHostName(hostName);
   const instance = name && placed.get(formatKey(name));
   const expanded =
-    instance && expandPresent(instance, (profile) => profiles.get(keyBeside(instance, profile)));
+    instance && expandPresent(instance, (profile) => profiles.get(keyInNamespaceOf(instance, profile)));
   const seconds = expanded?.snapshots?.freezeSeconds;
   return seconds === undefined ? undefined : seconds * 1_000;
 }

@@ -10,7 +10,7 @@ import type { Snapshot } from '../../api/generated/snapshot.ts';
 import { expandPresent } from '../../api/instance/expand-instance.ts';
 import { demandOf } from '../../api/placement/demand.ts';
 import { snapshotFinalizer } from '../../api/names.ts';
-import { keyBeside } from '../../api/resource.ts';
+import { keyInNamespaceOf } from '../../api/resource.ts';
 import { readyCondition } from '../../api/report-condition.ts';
 import { findSource } from '../../api/storage/snapshot-source.ts';
 import { readTakenMs } from '../../api/instance/incoming.ts';
@@ -35,7 +35,7 @@ import { findForeignOrigin, type ForeignDeps } from './find-foreign-origin.ts';
 import { findOwner } from './freeze-writers.ts';
 import { locateSnapshot } from './locate-snapshot.ts';
 import type { SnapshotGroups } from './snapshot-groups.ts';
-import { describeTaking, findPool, isHeld, isLeaving, nameDisk } from './source-disk.ts';
+import { describeSnapshotJob, findPool, isHeld, isLeaving, nameDisk } from './source-disk.ts';
 import { isHostError } from '../exec/host-error.ts';
 
 export interface SnapshotAgentDeps extends AgentTools, HeldVolumeDeps, ForeignDeps {
@@ -133,7 +133,7 @@ async function keep(
     await report(deps, stored, ready, signal);
     return recheckUntilStalled(stored);
   }
-  const doing = describeTaking(stored);
+  const doing = describeSnapshotJob(stored);
   const image = (await findForeignOrigin(deps, stored, place)) ?? (await findImage(deps, stored));
   if (image === 'missing') {
     const message = `image ${stored.spec.image ?? ''} is not on this member`;
@@ -171,7 +171,7 @@ function isBeingTaken({ disks }: SnapshotAgentDeps, stored: Snapshot, { volume }
   return (
     stored.status?.takenAt === undefined &&
     disks.isBusy(volume) &&
-    disks.isAtWork(volume, describeTaking(stored))
+    disks.isAtWork(volume, describeSnapshotJob(stored))
   );
 }
 
@@ -183,7 +183,7 @@ async function findImage(
   const { images, store } = deps;
   const { spec } = snapshot;
   if (spec.image === undefined) return undefined;
-  const digest = images.get(keyBeside(snapshot, spec.image))?.status?.digest;
+  const digest = images.get(keyInNamespaceOf(snapshot, spec.image))?.status?.digest;
   const found = digest === undefined ? undefined : await store.find(digest);
   if (found === undefined) return 'missing';
   const isTrusted = deps.allowsPrivileged(snapshot.metadata.namespace ?? 'default');
@@ -203,11 +203,11 @@ function findSize(
   snapshot: Snapshot,
 ): DiskSpace | undefined {
   const { kind, name } = snapshot.spec.of;
-  const volume = kind === 'StorageVolume' ? volumes.get(keyBeside(snapshot, name)) : undefined;
+  const volume = kind === 'StorageVolume' ? volumes.get(keyInNamespaceOf(snapshot, name)) : undefined;
   if (volume !== undefined) return contentSizeOf(volume.spec);
-  const instance = placed.get(keyBeside(snapshot, name));
+  const instance = placed.get(keyInNamespaceOf(snapshot, name));
   if (instance === undefined) return undefined;
-  const expanded = expandPresent(instance, (profile) => profiles.get(keyBeside(snapshot, profile)));
+  const expanded = expandPresent(instance, (profile) => profiles.get(keyInNamespaceOf(snapshot, profile)));
   const { diskBytes, memoryBytes } = demandOf(expanded, totalmem());
   return diskBytes === 0
     ? undefined
@@ -216,7 +216,7 @@ function findSize(
 
 /** For a disk in a shared pool, the member writes its record only shortly after the handover. */
 function isBeingTakenUp({ placed, volumes }: SnapshotAgentDeps, snapshot: Snapshot): boolean {
-  const key = keyBeside(snapshot, snapshot.spec.of.name);
+  const key = keyInNamespaceOf(snapshot, snapshot.spec.of.name);
   if (snapshot.spec.of.kind === 'StorageVolume') return volumes.get(key)?.status?.formerMembers !== undefined;
   const { metadata, status } = placed.get(key) ?? {};
   return (
@@ -235,7 +235,7 @@ async function remove(
   deps.groups.forget(stored);
   if (!finalizers.includes(snapshotFinalizer)) return undefined;
   // A snapshot that is still being taken would appear in the pool after its object is gone.
-  if (deps.disks.isBusy(place.volume) && deps.disks.isAtWork(place.volume, describeTaking(stored))) {
+  if (deps.disks.isBusy(place.volume) && deps.disks.isAtWork(place.volume, describeSnapshotJob(stored))) {
     if ((stored.spec.from ?? readGroup(stored)) === undefined) return { recheckMs: progressRecheckMs };
     await deps.disks.giveUp(place.volume);
   }

@@ -12,7 +12,7 @@ import type { Instance } from '../../api/generated/instance.ts';
 import type { Snapshot } from '../../api/generated/snapshot.ts';
 import { expandPresent } from '../../api/instance/expand-instance.ts';
 import { readyCondition } from '../../api/report-condition.ts';
-import { keyBeside, keyOf } from '../../api/resource.ts';
+import { keyInNamespaceOf, keyOf } from '../../api/resource.ts';
 import { waitingForGroupReason } from '../../api/storage/snapshot-source.ts';
 import { describeError } from '../../base/describe-error.ts';
 import type { Informer } from '../../runtime/informer.ts';
@@ -23,7 +23,14 @@ import { type Writers, noWriters } from '../storage/driver.ts';
 import { copyWithMemory } from './copy-with-memory.ts';
 import { type GroupPart, findOwner } from './freeze-writers.ts';
 import { locateSnapshot } from './locate-snapshot.ts';
-import { describeTaking, findPool, isHeld, isLeaving, nameDisk, type SourceDiskDeps } from './source-disk.ts';
+import {
+  describeSnapshotJob,
+  findPool,
+  isHeld,
+  isLeaving,
+  nameDisk,
+  type SourceDiskDeps,
+} from './source-disk.ts';
 import { takeTogether, type TakeTogetherDeps, type GroupResult } from './take-together.ts';
 
 type SnapshotGroupsDeps = SourceDiskDeps &
@@ -85,7 +92,7 @@ export class SnapshotGroups {
 
   /** Takes a snapshot as a group of one, and returns the progress. A failure is thrown, and the next call retries. */
   takeAlone(part: GroupPart, wake: () => void): string {
-    const request = { doing: describeTaking(part.stored), wake };
+    const request = { doing: describeSnapshotJob(part.stored), wake };
     return this.#deps.disks.takeSnapshots([part.place.volume], request, async (takeOne, signal) => {
       for (const error of (await this.#take([part], takeOne, signal)).values()) throw error;
     });
@@ -107,7 +114,7 @@ export class SnapshotGroups {
     if (!this.#attempts.has(uidOf(stored))) return undefined;
     const failure = this.#attempts.get(uidOf(stored));
     if (failure !== undefined) return failed(failure);
-    const doing = describeTaking(stored);
+    const doing = describeSnapshotJob(stored);
     return taking(this.#deps.disks.findProgress(locateSnapshot(stored)?.volume ?? '', doing) ?? doing);
   }
 
@@ -116,7 +123,7 @@ export class SnapshotGroups {
     const deps = this.#deps;
     const message = `waiting until snapshot ${name} of its group can be taken on the same member`;
     const waiting = { status: 'False', reason: waitingForGroupReason, message } as const;
-    const stored = deps.snapshots.get(keyBeside(own, name));
+    const stored = deps.snapshots.get(keyInNamespaceOf(own, name));
     const place = stored && locateSnapshot(stored);
     if (stored === undefined || place === undefined || stored.metadata.deletionTimestamp !== undefined)
       return waiting;
@@ -132,8 +139,8 @@ export class SnapshotGroups {
       );
     const disk = await nameDisk(deps, stored, pool, place.volume, signal);
     if (disk === undefined) return waiting;
-    const instance = of.kind === 'Instance' ? deps.placed.get(keyBeside(stored, of.name)) : undefined;
-    if (await this.#awaitsThaw(stored, instance, disk, signal)) return taking(describeTaking(stored));
+    const instance = of.kind === 'Instance' ? deps.placed.get(keyInNamespaceOf(stored, of.name)) : undefined;
+    if (await this.#awaitsThaw(stored, instance, disk, signal)) return taking(describeSnapshotJob(stored));
     const withCommands =
       instance !== undefined && runsHooks(stored) && deps.commands.hasAny(instance) ? instance : undefined;
     return { stored, place, pool, disk, withCommands };
@@ -156,7 +163,7 @@ export class SnapshotGroups {
 
   #start(own: Snapshot, parts: readonly GroupPart[]): ConditionText {
     const deps = this.#deps;
-    const doing = describeTaking(own);
+    const doing = describeSnapshotJob(own);
     const volumes = parts.map(({ place }) => place.volume);
     if (new Set(volumes).size < volumes.length)
       return failed('spec.group has two snapshots of the same disk');
@@ -224,11 +231,11 @@ export class SnapshotGroups {
   #listMissing(snapshot: Snapshot, taken: readonly Snapshot[]): string[] {
     const { placed, profiles, volumes } = this.#deps;
     const { of } = snapshot.spec;
-    const instance = of.kind === 'Instance' ? placed.get(keyBeside(snapshot, of.name)) : undefined;
+    const instance = of.kind === 'Instance' ? placed.get(keyInNamespaceOf(snapshot, of.name)) : undefined;
     if (instance === undefined) return [];
-    const { devices } = expandPresent(instance, (name) => profiles.get(keyBeside(instance, name)));
+    const { devices } = expandPresent(instance, (name) => profiles.get(keyInNamespaceOf(instance, name)));
     return listWritableVolumes(devices)
-      .filter((name) => isWritable(volumes.get(keyBeside(instance, name))))
+      .filter((name) => isWritable(volumes.get(keyInNamespaceOf(instance, name))))
       .filter((name) => !taken.some(({ spec }) => spec.of.kind === 'StorageVolume' && spec.of.name === name));
   }
 }

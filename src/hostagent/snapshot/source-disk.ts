@@ -73,6 +73,6 @@ export async function findPool(
 }
 
 /** The description of the job, which the snapshots of a group share. */
-export function describeTaking({ metadata, spec }: Snapshot): string {
+export function describeSnapshotJob({ metadata, spec }: Snapshot): string {
   return `taking snapshot ${spec.group?.[0] ?? metadata.name}`;
 }

@@ -4,7 +4,7 @@ import type { AgentTools } from '../agent-tools.ts';
 import type { InstanceDisks } from '../instance/disk/instance-disks.ts';
 import { instanceHostName } from '../instance/names.ts';
 import type { RecordStore } from '../record-store.ts';
-import { isVolumeStillOwn } from '../volume/take-up-volume.ts';
+import { isVolumeStillOwn } from '../volume/take-over-volume.ts';
 import { type TrashVolumeDeps, isLeftBehind, trashStrayVolume } from '../volume/trash-stray-volume.ts';
 import { volumeIdOf } from '../volume/volume-id.ts';
 import type { VolumeRecord } from '../volume/volume-record.ts';

@@ -1,5 +1,5 @@
 import { readOnce } from '../../base/read-once.ts';
-import { chooseIds, chooseManyIds, fewestIds, idsOfOwner, type IdMap } from '../id-map.ts';
+import { chooseIds, chooseManyIds, minIdCount, idsOfOwner, type IdMap } from '../id-map.ts';
 import type { RecordStore } from '../record-store.ts';
 
 export interface IdRecord {
@@ -29,13 +29,13 @@ export function createIdBook(all: IdMap, records: RecordStore<IdRecord>): IdBook
       held.add(volume);
       return { [Symbol.dispose]: () => held.delete(volume) };
     },
-    async take(volume, count = fewestIds) {
+    async take(volume, count = minIdCount) {
       const taken = await open();
       // No `await` between choosing and recording the IDs, because two volumes may be created at the same time.
       const known = taken.get(volume);
-      const isEnough = known !== undefined && (known.count ?? fewestIds) >= count;
+      const isEnough = known !== undefined && (known.count ?? minIdCount) >= count;
       const ids = isEnough ? idsOfOwner(all, known.base, known.count) : choose(all, volume, count, taken);
-      const record = ids === all || ids.count === fewestIds ? { base: ids.base } : ids;
+      const record = ids === all || ids.count === minIdCount ? { base: ids.base } : ids;
       taken.set(volume, record);
       await records.put(volume, record);
       return ids;
@@ -57,9 +57,9 @@ export function createIdBook(all: IdMap, records: RecordStore<IdRecord>): IdBook
 
 function choose(all: IdMap, volume: string, count: number, taken: ReadonlyMap<string, IdRecord>): IdMap {
   const parts = new Set<number>();
-  for (const { base, count: had = fewestIds } of taken.values())
-    for (let part = base; part < base + had; part += fewestIds) parts.add(part);
-  return count > fewestIds ? chooseManyIds(all, count, parts) : chooseIds(all, volume, parts);
+  for (const { base, count: had = minIdCount } of taken.values())
+    for (let part = base; part < base + had; part += minIdCount) parts.add(part);
+  return count > minIdCount ? chooseManyIds(all, count, parts) : chooseIds(all, volume, parts);
 }
 
 async function read(all: IdMap, records: RecordStore<IdRecord>): Promise<Map<string, IdRecord>> {

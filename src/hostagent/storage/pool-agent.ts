@@ -17,7 +17,7 @@ import { reportHealth, type HealthDeps } from './health/report-health.ts';
 import { explainUnavailable, refuseLockedPool } from './locked-pool.ts';
 import { explainMissing, listTraces, planPool } from './plan.ts';
 import { findOrphans } from './shared/find-orphans.ts';
-import { evaluateDuty, waitsForGuests } from './shared/pool-duty.ts';
+import { findPoolRole, waitsForGuests } from './shared/pool-role.ts';
 import { requireUniqueHostname } from './shared/require-unique-hostname.ts';
 import type { HostPaths } from '../host-paths.ts';
 import { guardSource, mayTouch } from './guard-source.ts';
@@ -74,7 +74,7 @@ export function createPoolAgent(deps: PoolAgentDeps): Reconcile {
         await requireEmpty(locatePool(deps.drivers, name, record), signal);
       const stored = deps.pools.get(name);
       const isForAll =
-        stored?.metadata.uid === record.uid && evaluateDuty(stored, deps.memberName) === 'keeper';
+        stored?.metadata.uid === record.uid && findPoolRole(stored, deps.memberName) === 'keeper';
       // A pool's settings are immutable, so one that failed because of them must be deletable even if its cleanup fails.
       if (isSharedDriver(record.driver) && record.isBeingMade === true && stored?.status?.made !== true)
         await giveUpPlace(deps, name, { ...record, isForAll }, signal);
@@ -180,7 +180,7 @@ function findAwaited({ ceph, memberName }: PoolAgentDeps, stored: StoragePool): 
   if (waitsForEntries && members.every(({ name }) => name !== memberName))
     return 'for its entry in spec.members, which "muster cloud add" writes';
   if (usesManagedCeph(stored) && !ceph.isReady()) return 'until the CephCluster is ready';
-  return evaluateDuty(stored, memberName) === 'guest' ? 'until another member has created it' : undefined;
+  return findPoolRole(stored, memberName) === 'guest' ? 'until another member has created it' : undefined;
 }
 
 /** A pool that cannot be resized keeps working, and reports the error in its message. */
@@ -208,7 +208,7 @@ async function tidy(
   signal: AbortSignal,
 ): Promise<void> {
   for (const { name, isSevered } of observed.volumes) if (isSevered === true) deps.onSevered?.(name);
-  const duty = evaluateDuty(stored, deps.memberName);
+  const duty = findPoolRole(stored, deps.memberName);
   const names = duty === 'guest' ? [] : observed.volumes.map(({ name }) => name);
   deps.onVolumes(
     pool.name,

@@ -33,7 +33,7 @@ import {
   describeEntries,
   findEntry,
   findLeftovers,
-  lookInto,
+  inspectPool,
   nameImage,
   nameSnapshot,
   parseSnapshot,
@@ -46,7 +46,7 @@ import {
 } from './content/tree-entries.ts';
 import {
   formatOwner,
-  giveTo,
+  setTreeOwner,
   readIds,
   readMark,
   readOwned,
@@ -71,7 +71,7 @@ export function createTreeDriver(
       await flushStep(deps.files, pool, step, signal);
     },
     async pack(pool, snapshot, signal, packing) {
-      const { entries } = await lookInto(deps.files, pool, signal);
+      const { entries } = await inspectPool(deps.files, pool, signal);
       const directory = findEntry(pool, entries, nameSnapshot(snapshot));
       const tree = await readOwned(deps, directory, signal);
       const rights = rightsFor(await auditTree(deps.files, tree, signal));
@@ -118,7 +118,7 @@ async function applyStep(
       await renameVolume(deps, pool, step, signal);
       return;
     case 'limitVolume': {
-      const { entries } = await lookInto(deps.files, pool, signal);
+      const { entries } = await inspectPool(deps.files, pool, signal);
       await deps.trees.limit(findEntry(pool, entries, step.name), step.sizeBytes, signal);
       return;
     }
@@ -133,7 +133,7 @@ async function applyStep(
       await createSnapshot(deps, pool, step, report, signal);
       return;
     case 'deleteSnapshot': {
-      const { entries } = await lookInto(deps.files, pool, signal);
+      const { entries } = await inspectPool(deps.files, pool, signal);
       await removeEntry(deps, pool, entries, nameSnapshot(step), signal);
       return;
     }
@@ -141,7 +141,7 @@ async function applyStep(
       await restoreSnapshot(deps, pool, step, report, signal);
       return;
     case 'deleteImage': {
-      const { entries } = await lookInto(deps.files, pool, signal);
+      const { entries } = await inspectPool(deps.files, pool, signal);
       await removeEntry(deps, pool, entries, nameImage(step.digest), signal);
       return;
     }
@@ -210,7 +210,7 @@ async function createVolume(
   signal: AbortSignal,
 ): Promise<void> {
   const { files, ids } = deps;
-  const { entries } = await lookInto(files, pool, signal);
+  const { entries } = await inspectPool(files, pool, signal);
   if (entries.includes(name)) return;
   // A copy with fewer IDs than its original would lose file owners.
   const origin = from.kind === 'snapshot' ? nameSnapshot(from) : from.kind === 'volume' && from.volume;
@@ -242,7 +242,7 @@ async function createSnapshot(
   signal: AbortSignal,
 ): Promise<void> {
   const { files, trees } = deps;
-  const { entries } = await lookInto(files, pool, signal);
+  const { entries } = await inspectPool(files, pool, signal);
   const name = nameSnapshot(step);
   if (entries.includes(name)) return;
   const volume = findEntry(pool, entries, step.volume);
@@ -260,7 +260,7 @@ async function createSnapshot(
       await trees.copy(volume, draft, own, signal);
       if (sizeBytes !== undefined) await trees.limit(draft, sizeBytes, signal);
       const storedAs = trees.rootOf(own);
-      await giveTo(files, { base: storedAs }, draft, signal);
+      await setTreeOwner(files, { base: storedAs }, draft, signal);
       const tree = { directory: draft, owner: storedAs, storedAs, ids: workerOf(own, deps.idMap) };
       const origin = { ...step.from, source: withProgress(deps, source, report) };
       const allowance = allowanceOf(own, own.base === 0 && origin.isTrusted === true);
@@ -270,10 +270,10 @@ async function createSnapshot(
         origin,
         signal,
       );
-      await giveTo(files, own, draft, signal);
+      await setTreeOwner(files, own, draft, signal);
     } else {
       await fill(deps, pool, { from: step.from, draft, own, entries }, report, signal);
-      await giveTo(files, own, draft, signal);
+      await setTreeOwner(files, own, draft, signal);
     }
     await files.run('mv', ['-T', '--', draft, join(volumesOf(pool), name)], signal);
   });
@@ -288,7 +288,7 @@ async function restoreSnapshot(
   signal: AbortSignal,
 ): Promise<void> {
   const { files, trees } = deps;
-  const { entries } = await lookInto(files, pool, signal);
+  const { entries } = await inspectPool(files, pool, signal);
   const snapshot = findEntry(pool, entries, nameSnapshot(step));
   const volume = join(volumesOf(pool), step.volume);
   await withDraft(deps, pool, { name: step.volume, entries }, signal, async (draft) => {
@@ -300,7 +300,7 @@ async function restoreSnapshot(
     const replaced = step.keepAs === undefined && present.base === taken.base ? volume : undefined;
     using _ = trackCopy(deps, { from: snapshot, to: draft }, report);
     await trees.copy(snapshot, draft, own, signal, replaced);
-    if (own !== taken) await giveTo(files, own, draft, signal);
+    if (own !== taken) await setTreeOwner(files, own, draft, signal);
     await replaceTree(deps, pool, { draft, volume: step.volume, keepAs: step.keepAs, entries }, signal);
   });
 }
@@ -313,13 +313,13 @@ async function rebuildVolume(
   signal: AbortSignal,
 ): Promise<void> {
   const { files } = deps;
-  const { entries } = await lookInto(files, pool, signal);
+  const { entries } = await inspectPool(files, pool, signal);
   // An interrupted attempt may have renamed the volume already.
   const directory = findEntry(pool, entries, entries.includes(volume) ? volume : (keepAs ?? volume));
   const own = await readIds(deps, directory, signal);
   await withDraft(deps, pool, { name: volume, entries }, signal, async (draft) => {
     await fill(deps, pool, { from, draft, own, entries }, report, signal);
-    await giveTo(files, own, draft, signal);
+    await setTreeOwner(files, own, draft, signal);
     await replaceTree(deps, pool, { draft, volume, keepAs, entries }, signal);
   });
 }
@@ -332,7 +332,7 @@ async function renameVolume(
   signal: AbortSignal,
 ): Promise<void> {
   const { files, ids } = deps;
-  const { entries } = await lookInto(files, pool, signal);
+  const { entries } = await inspectPool(files, pool, signal);
   const isNamed = entries.includes(to);
   if (isNamed && entries.includes(volume))
     throw new HostError('InUse', `renaming ${volume}: pool ${pool.name} already has ${to}`);
@@ -357,7 +357,7 @@ async function deleteVolume(
   name: string,
   signal: AbortSignal,
 ): Promise<void> {
-  const { entries } = await lookInto(deps.files, pool, signal);
+  const { entries } = await inspectPool(deps.files, pool, signal);
   for (const entry of entries.filter((one) => volumeOfPart(deps, one) === name)) {
     await deps.trees.remove(join(volumesOf(pool), entry), signal);
   }

@@ -3,8 +3,8 @@ import { isHostError } from '../exec/host-error.ts';
 import { feedCommand } from '../exec/stream-command.ts';
 import type { IdMap } from '../id-map.ts';
 import type { ReportProgress } from '../jobs.ts';
-import { lookInto, nameSnapshot, parseSnapshot, removeEntry } from '../storage/content/tree-entries.ts';
-import { giveTo, sharedIds, workerOf } from '../storage/content/tree-owners.ts';
+import { inspectPool, nameSnapshot, parseSnapshot, removeEntry } from '../storage/content/tree-entries.ts';
+import { setTreeOwner, sharedIds, workerOf } from '../storage/content/tree-owners.ts';
 import { allowanceOf } from '../storage/content/tree-rights.ts';
 import type { PoolRef } from '../storage/driver.ts';
 import { volumesOf } from '../storage/pool-files.ts';
@@ -44,7 +44,7 @@ export async function receiveTree(
   report: ReportProgress,
 ): Promise<void> {
   const { volume, offer, isChanging } = reception;
-  let { entries } = await lookInto(deps.files, pool, signal);
+  let { entries } = await inspectPool(deps.files, pool, signal);
   const own = offer.isShared ? sharedIds : await deps.ids.take(volume, offer.idCount);
   for (const [index, snapshot] of offer.snapshots.entries()) {
     const entry = nameSnapshot({ volume, snapshot });
@@ -57,7 +57,7 @@ export async function receiveTree(
       { ...reception, pool, entries, own, source, snapshot, entry, isChanging: false },
       signal,
     );
-    ({ entries } = await lookInto(deps.files, pool, signal));
+    ({ entries } = await inspectPool(deps.files, pool, signal));
   }
   const source = withProgress(deps, reception.source, report);
   if (reception.isLeftOut !== true)
@@ -79,7 +79,7 @@ async function receivePart(deps: TreeTransferDeps, part: Part, signal: AbortSign
     (await tryStream(deps, streams, part, draft, signal));
   if (!isStreamed) await fillByFiles(deps, part, draft, signal);
   if (part.isChanging) return;
-  await giveTo(files, own, draft, signal);
+  await setTreeOwner(files, own, draft, signal);
   await files.run('sh', ['-c', placeScript, 'place', draft, join(volumesOf(pool), entry)], signal, flushMs);
 }
 
@@ -125,7 +125,7 @@ async function fillByFiles(
   }
   if ((isNew || part.isChanging) && part.isLimited === true) await trees.tryLimit?.(directory, signal);
   const storedAs = trees.rootOf(own);
-  await giveTo(files, { base: storedAs }, directory, signal);
+  await setTreeOwner(files, { base: storedAs }, directory, signal);
   const draft = { directory, owner: storedAs, storedAs, ids: workerOf(own, deps.idMap) };
   const pass = {
     ...part,
@@ -177,7 +177,7 @@ async function tidy(
   { volume, offer, keepsBase = false }: Reception,
   signal: AbortSignal,
 ): Promise<void> {
-  const { entries } = await lookInto(deps.files, pool, signal);
+  const { entries } = await inspectPool(deps.files, pool, signal);
   const offered = new Set(offer.snapshots);
   for (const entry of entries) {
     if (keepsBase && isSent(entry)) continue;

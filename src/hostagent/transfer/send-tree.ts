@@ -3,11 +3,11 @@ import type { Readable } from 'node:stream';
 import { HostError } from '../exec/host-error.ts';
 import type { SessionRunner } from '../exec/session.ts';
 import { readCommand, type StreamedCommand } from '../exec/stream-command.ts';
-import { countIds, fewestIds } from '../id-map.ts';
+import { countIds, minIdCount } from '../id-map.ts';
 import { auditTree } from '../storage/content/audit-tree.ts';
 import { archiveTree } from '../storage/content/pack-tree.ts';
 import { describeListingSubvolumes } from '../storage/content/subvolumes.ts';
-import { findEntry, lookInto, nameSnapshot, parseSnapshot } from '../storage/content/tree-entries.ts';
+import { findEntry, inspectPool, nameSnapshot, parseSnapshot } from '../storage/content/tree-entries.ts';
 import { readOwned, type OwnerTools } from '../storage/content/tree-owners.ts';
 import { addReadPrivileges } from '../storage/content/tree-rights.ts';
 import type { PoolRef, Sending } from '../storage/driver.ts';
@@ -36,7 +36,7 @@ export async function* sendTree(
   { volume, call, input }: Sending,
   signal: AbortSignal,
 ): AsyncGenerator<Buffer> {
-  const { entries } = await lookInto(deps.files, pool, signal);
+  const { entries } = await inspectPool(deps.files, pool, signal);
   const sent = { pool, entries, volume };
   if (call.kind === 'offer') yield Buffer.from(JSON.stringify(await makeOffer(deps, sent, signal)));
   else if (call.kind === 'end') {
@@ -78,7 +78,7 @@ async function makeOffer(
       .toSorted((a, b) => a.at - b.at)
       .map(({ snapshot }) => snapshot),
     isShared: own?.[0] === 0,
-    ...(owner !== 0 && idCount > fewestIds ? { idCount } : {}),
+    ...(owner !== 0 && idCount > minIdCount ? { idCount } : {}),
     hasState: lines.some(([what]) => what === '1f'),
     ...readFoundDisk(answer),
     format: streams !== undefined && (await streams.canSend(directory, signal)) ? streams.format : undefined,

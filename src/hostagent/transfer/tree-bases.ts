@@ -2,7 +2,7 @@
 import { join } from 'node:path';
 
 import type { IdMap } from '../id-map.ts';
-import { lookInto, nameSnapshot } from '../storage/content/tree-entries.ts';
+import { inspectPool, nameSnapshot } from '../storage/content/tree-entries.ts';
 import type { TreeDriverDeps } from '../storage/content/trees.ts';
 import type { PoolRef, StorageStep } from '../storage/driver.ts';
 import { volumesOf } from '../storage/pool-files.ts';
@@ -70,7 +70,7 @@ export async function keepTreeAsBase(
   step: Extract<StorageStep, { action: 'keepBase' }>,
   signal: AbortSignal,
 ): Promise<void> {
-  const { entries } = await lookInto(files, pool, signal);
+  const { entries } = await inspectPool(files, pool, signal);
   const kept = planKeepingBase(entries, step);
   // The files of an existing volume of that name have other IDs.
   if (kept === undefined || (entries.includes(step.to) && !isSent(kept.name))) return;

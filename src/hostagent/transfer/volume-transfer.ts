@@ -4,7 +4,7 @@ import { isApiError } from '../../api/api-error.ts';
 import { isJsonObject } from '../../base/json-object.ts';
 import { sha256Hex } from '../../base/sha256-hex.ts';
 import { HostError } from '../exec/host-error.ts';
-import { fewestIds, maxIds } from '../id-map.ts';
+import { minIdCount, maxIds } from '../id-map.ts';
 import type { Rights, TreeNeeds } from '../storage/content/tree-needs.ts';
 import type { DiskSpace } from '../storage/space-for-disk.ts';
 
@@ -153,7 +153,7 @@ export async function readOffer(source: VolumeSource, signal: AbortSignal): Prom
     ...(typeof sizeBytes === 'number' ? { sizeBytes } : {}),
     ...(typeof rawBytes === 'number' ? { rawBytes } : {}),
     ...(typeof fileBytes === 'number' ? { fileBytes } : {}),
-    ...(typeof idCount === 'number' && idCount > fewestIds ? { idCount: Math.min(idCount, maxIds) } : {}),
+    ...(typeof idCount === 'number' && idCount > minIdCount ? { idCount: Math.min(idCount, maxIds) } : {}),
   };
 }
 

@@ -25,7 +25,7 @@ export async function openTrashContent(
   signal: AbortSignal,
 ): Promise<{ readonly metadataBytes: number; readonly content: AsyncIterable<Buffer> }> {
   const { pool: name, erasedAt, of } = item.spec;
-const volume = readTrashDisk(item);
+  const volume = readTrashDisk(item);
   const record = await createRecordStore<PoolRecord>(join(places.records, 'pools')).get(name);
   const { driver, pool } = (record && locatePool(storage, name, record)) ?? {};
   if (pool === undefined || driver?.pack === undefined)

@@ -92,7 +92,7 @@ async function renameDisk(
 ): Promise<WorkResult | undefined> {
   const { disks } = deps;
   const { pool } = stored.spec;
-const volume = readTrashDisk(stored);
+  const volume = readTrashDisk(stored);
   const request = { doing: 'restoring it from the trash', wake: () => deps.wake(stored) };
   if (disks.isBusy(volume) || disks.isBusy(to)) return soon;
   if (await disks.has(pool, volume, signal)) {

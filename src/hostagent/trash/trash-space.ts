@@ -9,7 +9,7 @@ import {
   sumItemBytes,
 } from '../../api/storage/trash-drops.ts';
 import { readTrashDisk } from '../../api/storage/trash.ts';
-import { Turns } from '../../base/turns.ts';
+import { KeyedMutex } from '../../base/keyed-mutex.ts';
 import { dropTrashItem } from '../../runtime/drop-trash-item.ts';
 import { type AgentTools, uidOf } from '../agent-tools.ts';
 import type { InstanceDisks } from '../instance/disk/instance-disks.ts';
@@ -38,7 +38,7 @@ const idleErasureMs = 60_000;
 /** Drops items for space. Each drop follows a measurement that already includes the one before. */
 export class TrashSpace {
   readonly #deps: TrashSpaceDeps;
-  readonly #turns = new Turns();
+  readonly #turns = new KeyedMutex();
 
   constructor(deps: TrashSpaceDeps) {
     this.#deps = deps;

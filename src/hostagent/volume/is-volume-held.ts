@@ -1,7 +1,7 @@
 import type { Instance } from '../../api/generated/instance.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
 import { isHandedOver, isHeldForHandover, isJoinedBy, movesAlone } from '../../api/placement/move.ts';
-import { keyBeside, keyOf } from '../../api/resource.ts';
+import { keyInNamespaceOf, keyOf } from '../../api/resource.ts';
 import type { Informer } from '../../runtime/informer.ts';
 
 /** The objects on this member. */
@@ -18,7 +18,7 @@ export function isVolumeHeld(deps: HeldVolumeDeps, key: string): boolean {
   const volume = volumes.get(key);
   if (volume?.status?.move === undefined) return volume === undefined || isLeavingLive(deps, volume);
   if (volume.status.move.instance === undefined) return movesAlone(volume);
-  const carrier = placed.get(keyBeside(volume, volume.status.move.instance));
+  const carrier = placed.get(keyInNamespaceOf(volume, volume.status.move.instance));
   return carrier === undefined || isHeldForHandover(carrier);
 }
 
@@ -30,6 +30,9 @@ function isLeavingLive({ leaving, placed }: HeldVolumeDeps, volume: StorageVolum
   return [...placed.list(), ...leaving.list()].some((instance) => {
     const move = instance.status?.move;
     if (move?.from !== member || !isJoinedBy(move, name, move?.to)) return false;
-    return keyBeside(instance, name) === keyOf(volume) && (isHeldForHandover(instance) || isHandedOver(move));
+    return (
+      keyInNamespaceOf(instance, name) === keyOf(volume) &&
+      (isHeldForHandover(instance) || isHandedOver(move))
+    );
   });
 }

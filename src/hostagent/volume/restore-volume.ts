@@ -13,7 +13,7 @@ import type { RecordStore } from '../record-store.ts';
 import { locateSnapshot, isSnapshotGone } from '../snapshot/locate-snapshot.ts';
 import type { Trash } from '../trash/trash.ts';
 import { isVolumeHeld, type HeldVolumeDeps } from './is-volume-held.ts';
-import { isVolumeStillOwn } from './take-up-volume.ts';
+import { isVolumeStillOwn } from './take-over-volume.ts';
 import type { VolumeRecord } from './volume-record.ts';
 import { listUsersEverywhere, listVolumeUsers } from './volume-users.ts';
 import { awaitsStart } from '../../api/storage/disk-requests.ts';

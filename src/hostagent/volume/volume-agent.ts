@@ -22,7 +22,7 @@ import { isOnlyLocalCopy } from './evaluate-volume-copy.ts';
 import { lastRestoreOf, restoreVolume, type RestoreVolumeDeps } from './restore-volume.ts';
 import { describeMisplaced } from './describe-misplaced.ts';
 import { swapVolume } from './swap-volume.ts';
-import { takeUpVolume } from './take-up-volume.ts';
+import { takeOverVolume } from './take-over-volume.ts';
 import type { VolumeCopies } from './volume-copies.ts';
 import { volumeIdOf } from './volume-id.ts';
 import type { VolumeRecord } from './volume-record.ts';
@@ -101,7 +101,7 @@ async function lookAfter(
   const mayGo = deletionTimestamp !== undefined && !finalizers.includes(inUseFinalizer);
   try {
     const wait =
-      (await takeUpVolume(deps, stored, signal)) ??
+      (await takeOverVolume(deps, stored, signal)) ??
       (mayGo ? undefined : await promoteVolume(deps, stored, signal));
     const { swap } = stored.status ?? {};
     if (wait === undefined && swap?.phase === 'Requested') {

@@ -80,7 +80,7 @@ export class VolumeCopies {
       if (volume === undefined || volume.status?.member !== status?.member)
         throw new HostError('Unavailable', `joining volume ${name}: it is not on the instance's member`);
       const id = volumeIdOf(volume);
-const { pool } = volume.spec;
+      const { pool } = volume.spec;
       const open = async (): Promise<string> => {
         const record = { pool, isMade: true, epoch: volume.status?.epoch ?? 0, arrivesWith: metadata.name };
         await records.put(id, { ...record, isJoined: true });

@@ -2,12 +2,12 @@ import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Clock } from '../../base/clock.ts';
 import { isThere } from '../../base/is-there.ts';
+import { replaceFile } from '../../base/replace-file.ts';
 import type { CommandRunner } from '../exec/command.ts';
 import { HostError, isHostError } from '../exec/host-error.ts';
 import { listDirectory } from '../exec/list-directory.ts';
 import { readText } from '../exec/read-text.ts';
 import { findService, stopService, type Service } from '../exec/service.ts';
-import { writeFileAtomic } from '../exec/write-file-atomic.ts';
 import { buildServerConfig, knotUser } from './knot-config.ts';
 
 export interface ServedZone {
@@ -121,7 +121,7 @@ export class ZoneServer {
   }
 
   #write(file: string, text: string): Promise<void> {
-    return writeFileAtomic(join(this.directory, file), text, 0o640);
+    return replaceFile(join(this.directory, file), text, 0o640);
   }
 
   #control(words: readonly string[], signal: AbortSignal): Promise<string> {

@@ -95,7 +95,7 @@ async function addCertificate(call: Call): Promise<Reply> {
   if (!isTrusted(call)) return logIn(call, token ?? '', body.text('name'));
   const client = readClient(body);
   const certificate = readCertificate(body);
-const wantsToken = body.flag('token') === true;
+  const wantsToken = body.flag('token') === true;
   body.finish(['password']);
   if (wantsToken && certificate !== undefined)
     throw new LxdError(400, "Can't use certificate if token is requested");

@@ -9,7 +9,7 @@ import {
   findUnresolved,
   type Progress,
 } from '../../api/instance/instance-progress.ts';
-import { findNewTwinNics } from '../../api/network/twin-nics.ts';
+import { findNewDuplicateNics } from '../../api/network/duplicate-nics.ts';
 import { asObject } from '../../base/json-object.ts';
 import { applyMergePatch } from '../../base/merge-patch.ts';
 import { showInstance, showStatus, showWritable, type Surroundings } from '../../lxd/views/instance-view.ts';
@@ -29,7 +29,7 @@ import {
   startOn,
 } from './follow.ts';
 import { grantNew, revokeAutomatic } from './grants.ts';
-import { getInstance, readSurroundings } from './read-surroundings.ts';
+import { getInstance, readRelatedObjects } from './read-surroundings.ts';
 import { getSnapshot } from './snapshot-routes.ts';
 import { readLayer, readOnlyFields, readProfiles, refuseVolatile, writeInstance } from './write-layer.ts';
 import { formatSettings, withSettingsOf } from '../../api/storage/snapshot-settings.ts';
@@ -62,7 +62,7 @@ export async function changeInstance(call: Call): Promise<Reply> {
 
 async function applyBody(call: Call, stored: Instance, body: Body, isPatch: boolean): Promise<Instance> {
   const around =
-    isPatch && isSelfContained(call, body) ? nothingAround : await readSurroundings(call, [stored]);
+    isPatch && isSelfContained(call, body) ? nothingAround : await readRelatedObjects(call, [stored]);
   const shown = showWritable(stored, around);
   checkEtag(call, etagOf(shown));
   const kept = isPatch ? shown : undefined;
@@ -80,7 +80,7 @@ async function applyBody(call: Call, stored: Instance, body: Body, isPatch: bool
   if (around === nothingAround) return changed;
   // Check here for two NICs with one DNS name on a network. LXD rejects them, but Muster's own admission allows them.
   const known = (await listIfAllowed(call, profiles)) ?? [];
-  const twins = findNewTwinNics([stored, changed], known, call.server.listNetworks());
+  const twins = findNewDuplicateNics([stored, changed], known, call.server.listNetworks());
   if (twins === undefined) return changed;
   throw new LxdError(409, `Instance DNS name already used on network, by the NICs ${twins.join(' and ')}`);
 }

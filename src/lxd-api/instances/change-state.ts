@@ -80,11 +80,11 @@ export async function changeAllStates(call: Call): Promise<Reply> {
 }
 
 function readChange(body: Body): StateChange {
-  const action = (body.text('action')) ?? '';
-const timeout = (body.integer('timeout')) ?? -1;
+  const action = body.text('action') ?? '';
+  const timeout = body.integer('timeout') ?? -1;
   if (!Object.hasOwn(actions, action)) throw new LxdError(400, `Unknown action: "${action}"`);
-  const force = (body.flag('force')) ?? false;
-const stateful = (body.flag('stateful')) ?? false;
+  const force = body.flag('force') ?? false;
+  const stateful = body.flag('stateful') ?? false;
   body.finish();
   if (stateful && action === 'restart') throw notSupported('A stateful restart');
   const timeoutMs = timeout > 0 && !force ? Math.min(timeout, 86_400) * 1_000 : undefined;

@@ -15,7 +15,7 @@ import { notSupported, type Reply } from '../reply.ts';
 import { startTransfer } from '../run-transfer.ts';
 import { followChange } from './change-instance.ts';
 import { createOperation, followOperation, startOn } from './follow.ts';
-import { readSurroundings } from './read-surroundings.ts';
+import { readRelatedObjects } from './read-surroundings.ts';
 import { getSnapshot, listSnapshots } from './snapshot-routes.ts';
 import { readLayer, readProfiles, writeInstance } from './write-layer.ts';
 import { type CopyJob, copyWithGrant } from './grant-copy.ts';
@@ -74,7 +74,7 @@ async function describeCopy(
     metadata: { ...empty.metadata, annotations: pickSpellings(original) },
     spec: { ...original.spec, ...empty.spec },
   };
-  const around = await readSurroundings(call, [like]);
+  const around = await readRelatedObjects(call, [like]);
   const shown = showWritable(like, around);
   const wanted = {
     ...readLayer(body, shown),

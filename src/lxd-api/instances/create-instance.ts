@@ -8,7 +8,7 @@ import { toKernelArchitecture } from '../../api/image/architecture.ts';
 import { fromNothing } from '../../api/instance/adoption.ts';
 import { classifyProgress } from '../../api/instance/instance-progress.ts';
 import { defaultProfile } from '../../api/names.ts';
-import { keyBeside } from '../../api/resource.ts';
+import { keyInNamespaceOf } from '../../api/resource.ts';
 import { instanceRules } from '../../lxd/instance-settings.ts';
 import { rememberConfig, showConfig } from '../../lxd/views/config-view.ts';
 import type { Surroundings } from '../../lxd/views/instance-view.ts';
@@ -23,7 +23,7 @@ import { importBackup } from '../streams/import-backup.ts';
 import { copyInstance } from './copy-instance.ts';
 import { diskTimeoutMs, followInstance, startOn } from './follow.ts';
 import { grantNew } from './grants.ts';
-import { readSurroundings } from './read-surroundings.ts';
+import { readRelatedObjects } from './read-surroundings.ts';
 import { readLayer, readProfiles, refuseVolatile, writeInstance } from './write-layer.ts';
 import { readInstanceType } from '../../lxd/read-instance-type.ts';
 import { build } from '../resources/writes.ts';
@@ -79,7 +79,7 @@ async function draftInstance(call: Call, body: Body, empty: Instance, isCopy: bo
     readType(call, body) === 'virtual-machine'
       ? ({ type: 'virtual-machine' } as const)
       : { from: fromNothing };
-  const around = await readSurroundings(call, []);
+  const around = await readRelatedObjects(call, []);
   const shown = { profiles: [defaultProfile] };
   const wanted = {
     ...readLayer(body),
@@ -96,7 +96,7 @@ async function draftInstance(call: Call, body: Body, empty: Instance, isCopy: bo
 
 function createFromImage(call: Call, body: Body, draft: Instance): Reply {
   const source = body.object('source');
-const type = readType(call, body);
+  const type = readType(call, body);
   return startOn(call, draft, 'Creating instance', async (lasting, report) => {
     const progress = (text: string): void => report({ download_progress: text });
     const image =
@@ -130,7 +130,7 @@ function readArchitecture(body: Body): InstanceSpec['architecture'] {
 function stayStoppedAfterPoweroff(instance: Instance, { profiles }: Surroundings): Instance {
   const { boot, profiles: names = [defaultProfile] } = instance.spec;
   const isInherited = names.some(
-    (name) => profiles.get(keyBeside(instance, name))?.config['boot.autorestart'] !== undefined,
+    (name) => profiles.get(keyInNamespaceOf(instance, name))?.config['boot.autorestart'] !== undefined,
   );
   if (boot?.restartPolicy !== undefined || isInherited) return instance;
   const spec = { ...instance.spec, boot: { ...boot, restartPolicy: 'Never' as const } };

@@ -56,12 +56,12 @@ export function followInstance(
     if (progress.isStalled && !isRefused(current)) throw new Error(findUnplaced(current) ?? progress.message);
     return findUnplaced(current) ?? progress.message;
   };
-  const patience = (current: Instance): number | undefined => {
+  const waitLimit = (current: Instance): number | undefined => {
     if (isAwaitingGrant(current)) return problemTimeoutMs;
     if (isRefused(current)) return isGranting(call, call.namespace) ? problemTimeoutMs : grantTimeoutMs;
     return findUnplaced(current) !== undefined || hasReason(current, 'Failed') ? problemTimeoutMs : timeoutMs;
   };
-  return waitFor(call, instances, instance, check, patience);
+  return waitFor(call, instances, instance, check, waitLimit);
 }
 
 function isRefused(instance: Instance): boolean {

@@ -177,7 +177,7 @@ async function readUser(
 /** Revokes the grants that a failed request added, except those that the stored instance still needs. */
 async function withdraw(call: Call, owner: Instance, granted: readonly Denial[]): Promise<void> {
   const key = keyOf(owner);
-const [instance, known] = await readUser(call, owner);
+  const [instance, known] = await readUser(call, owner);
   await changeGrants(call, (cluster) => {
     const needed = instance === undefined ? [] : listUngranted(undefined, instance, known);
     const unused = granted.filter((one) => !isAmong(one, needed));

@@ -28,9 +28,9 @@ const migrating = 'Migrating instance';
 export async function moveInstance(call: Call): Promise<Reply> {
   const [instance, body] = await Promise.all([getInstance(call), call.readBody()]);
   const name = checkName('instance', body.text('name') ?? instance.metadata.name);
-const isMigration = body.flag('migration');
+  const isMigration = body.flag('migration');
   const project = body.text('project');
-const pool = toObjectName(body.text('pool') ?? '') || undefined;
+  const pool = toObjectName(body.text('pool') ?? '') || undefined;
   const withoutSnapshots = [body.flag('instance_only'), body.flag('container_only')].includes(true);
   // `migration.stateful` decides whether a VM moves live.
   body.finish(['live', 'allow_inconsistent', 'target']);

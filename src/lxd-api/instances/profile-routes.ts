@@ -86,7 +86,7 @@ async function readProfile(call: Call): Promise<Reply> {
 async function createProfile(call: Call): Promise<Reply> {
   const body = await call.readBody();
   const name = checkName('profile', body.text('name'));
-const layer = readLayer(body);
+  const layer = readLayer(body);
   body.finish(readOnlyFields);
   if ((await findObject(call, profiles, name)) !== undefined)
     throw new LxdError(409, `Error inserting "${name}" into database: The profile already exists`);

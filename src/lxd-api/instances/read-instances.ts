@@ -1,7 +1,7 @@
 import { isApiError } from '../../api/api-error.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import { instances, members, networks, snapshots } from '../../api/generated/resources.ts';
-import { keyBeside, keyOf, resourcePath } from '../../api/resource.ts';
+import { keyInNamespaceOf, keyOf, resourcePath } from '../../api/resource.ts';
 import {
   selectShownSnapshots,
   showInstance,
@@ -17,7 +17,7 @@ import { pathOf, replyWithList, widenToAllProjects } from '../collection.ts';
 import { etagOf } from '../etag.ts';
 import { listIfAllowed, listObjects } from '../objects.ts';
 import { sync, type Reply } from '../reply.ts';
-import { getInstance, isInCollection, readSurroundings } from './read-surroundings.ts';
+import { getInstance, isInCollection, readRelatedObjects } from './read-surroundings.ts';
 import { isLxdBackup, selectSnapshots } from '../../api/storage/snapshot-names.ts';
 import { showBackup } from '../streams/backups.ts';
 
@@ -28,7 +28,7 @@ const usagesAtOnce = 16;
 export async function listInstances(given: Call): Promise<Reply> {
   const call = widenToAllProjects(given);
   const all = (await listObjects(call, instances)).filter((one) => isInCollection(call, one));
-  const around = await readSurroundings(call, all);
+  const around = await readRelatedObjects(call, all);
   const views =
     call.recursion > 1 ? await showFull(call, all, around) : all.map((one) => showInstance(one, around));
   return replyWithList(call, views, ({ name, project }) => pathOf([call.collection, name], project));
@@ -36,7 +36,7 @@ export async function listInstances(given: Call): Promise<Reply> {
 
 export async function readInstance(call: Call): Promise<Reply> {
   const instance = await getInstance(call);
-  const around = await readSurroundings(call, [instance]);
+  const around = await readRelatedObjects(call, [instance]);
   const [view] =
     call.recursion > 0 ? await showFull(call, [instance], around) : [showInstance(instance, around)];
   return sync(view, etagOf(showWritable(instance, around)));
@@ -45,7 +45,7 @@ export async function readInstance(call: Call): Promise<Reply> {
 export async function readState(call: Call): Promise<Reply> {
   const instance = await getInstance(call);
   const [around, usages, lans] = await Promise.all([
-    readSurroundings(call, [instance]),
+    readRelatedObjects(call, [instance]),
     readUsages(call, [instance]),
     readNetworks(call),
   ]);
@@ -63,9 +63,11 @@ async function showFull(
     readUsages(call, all),
     readNetworks(call),
   ]);
-  const byInstance = Map.groupBy(selectShownSnapshots(taken), (one) => keyBeside(one, one.spec.of.name));
+  const byInstance = Map.groupBy(selectShownSnapshots(taken), (one) =>
+    keyInNamespaceOf(one, one.spec.of.name),
+  );
   const backups = Map.groupBy(selectSnapshots(taken, 'Instance').filter(isLxdBackup), (one) =>
-    keyBeside(one, one.spec.of.name),
+    keyInNamespaceOf(one, one.spec.of.name),
   );
   return all.map((instance) => {
     const view = showInstance(instance, around);

@@ -29,7 +29,7 @@ export function isInCollection({ collection, query }: Call, { spec }: Instance):
 }
 
 /** Objects that the caller may not list are left out of the views. */
-export async function readSurroundings(
+export async function readRelatedObjects(
   call: Call,
   shown: readonly (Instance | Profile)[],
 ): Promise<Surroundings> {

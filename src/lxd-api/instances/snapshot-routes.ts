@@ -19,7 +19,7 @@ import { changeObject, checkName, listObjects, requireFreeName } from '../object
 import { LxdError, notFound, sync, type Reply } from '../reply.ts';
 import { create, waitUntilReady, discard, remove } from '../resources/writes.ts';
 import { diskTimeoutMs, resourcesOf, startOn } from './follow.ts';
-import { getInstance, readSurroundings } from './read-surroundings.ts';
+import { getInstance, readRelatedObjects } from './read-surroundings.ts';
 import { readOnlyFields } from './write-layer.ts';
 
 const all = '/instances/:name/snapshots';
@@ -49,7 +49,7 @@ export async function getSnapshot(call: Call, instance: Instance, name: string):
 
 async function listViews(call: Call): Promise<Reply> {
   const instance = await getInstance(call);
-  const around = await readSurroundings(call, [instance]);
+  const around = await readRelatedObjects(call, [instance]);
   const views = (await listSnapshots(call, instance)).map((snapshot) =>
     showSnapshot(snapshot, instance, around),
   );
@@ -61,7 +61,7 @@ async function listViews(call: Call): Promise<Reply> {
 async function readSnapshot(call: Call): Promise<Reply> {
   const instance = await getInstance(call);
   const snapshot = await getSnapshot(call, instance, call.param('snapshot'));
-  const around = await readSurroundings(call, [instance]);
+  const around = await readRelatedObjects(call, [instance]);
   return sync(showSnapshot(snapshot, instance, around), etagOf([snapshot.spec.expiresAt]));
 }
 
@@ -101,7 +101,7 @@ export async function followSnapshot(call: Call, created: Snapshot): Promise<voi
 
 /** In LXD `snapshots.expiry` also applies to a snapshot that is taken by hand. */
 async function readDefaultExpiry(call: Call, instance: Instance): Promise<string | undefined> {
-  const expiry = showInstance(instance, await readSurroundings(call, [instance])).expanded_config[
+  const expiry = showInstance(instance, await readRelatedObjects(call, [instance])).expanded_config[
     'snapshots.expiry'
   ];
   const endMs = expiry === undefined ? undefined : addDuration(latestNow(call.clock), expiry);

@@ -4,7 +4,7 @@ import { toObjectName } from '../../api/formats/lxd-name.ts';
 import type { Instance, InstanceDeviceNic } from '../../api/generated/instance.ts';
 import type { Profile } from '../../api/generated/profile.ts';
 import { networks, profiles, storageVolumes } from '../../api/generated/resources.ts';
-import { keyBeside } from '../../api/resource.ts';
+import { keyInNamespaceOf } from '../../api/resource.ts';
 import { nameInPool } from '../../api/storage/name-in-pool.ts';
 import { valueAt } from '../../base/json-object.ts';
 import type { Site } from '../../lxd/forms/lxd-form.ts';
@@ -93,7 +93,7 @@ async function checkAddresses(call: Call, nic: InstanceDeviceNic): Promise<void>
   const { status } = (await findObject(call, networks, nic.network).catch(ignoreReasons('Forbidden'))) ?? {};
   for (const field of ['ipv4Address', 'ipv6Address'] as const) {
     const address = nic[field];
-const subnet = status?.[field];
+    const subnet = status?.[field];
     if (
       address !== undefined &&
       subnet !== undefined &&
@@ -127,7 +127,7 @@ export async function writeInstance(
   const hasNewProfiles = !isDeepStrictEqual(wanted.profiles, shown.profiles);
   for (const name of hasNewProfiles ? wanted.profiles : []) {
     if (
-      !around.profiles.has(keyBeside(instance, name)) &&
+      !around.profiles.has(keyInNamespaceOf(instance, name)) &&
       (await findObject(call, profiles, name)) === undefined
     )
       throw new LxdError(400, `Requested profile "${name}" doesn't exist`);

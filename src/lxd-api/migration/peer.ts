@@ -42,7 +42,7 @@ export function startMigration(
   const sockets = new Websockets(['control', 'fs']);
   const failed = new AbortController();
   const theirs = Promise.withResolvers<Header>();
-const confirmed = Promise.withResolvers<undefined>();
+  const confirmed = Promise.withResolvers<undefined>();
   // A text message ends each run of rsync, and the next one's data may follow at once.
   const messages = new PassThrough({ objectMode: true });
   const beganMs = clock.monotonicMs();
@@ -81,7 +81,7 @@ const confirmed = Promise.withResolvers<undefined>();
 
   async function sync(moving: Call, path: string): Promise<void> {
     const stdin = Readable.from(readRun(), { objectMode: false });
-const stdout = sockets.writeTo('fs', touch);
+    const stdout = sockets.writeTo('fs', touch);
     const program = await openSession(moving, path, { stdin, stdout, stderr: sockets.writeTo('') });
     try {
       await orAborted(program.ended, moving.signal);

@@ -7,7 +7,7 @@ import { asObject, parseJson } from '../../base/json-object.ts';
 import type { IncomingSnapshot } from '../../restore/run-reception.ts';
 import { Body } from '../body.ts';
 import type { Call } from '../call.ts';
-import { readSurroundings } from '../instances/read-surroundings.ts';
+import { readRelatedObjects } from '../instances/read-surroundings.ts';
 import { readLayer, readProfiles, writeInstance } from '../instances/write-layer.ts';
 import { checkName } from '../objects.ts';
 import type { Header, OfferedSnapshot } from './messages.ts';
@@ -30,12 +30,12 @@ export async function planSnapshots(
   if (!rsync.xattrs || !rsync.delete || !rsync.bidirectional)
     throw new Error("The other server's pool does not offer rsync with extended attributes");
   if (snapshots.length > maxSnapshots) throw new Error(`A copy can have at most ${maxSnapshots} snapshots`);
-  const around = await readSurroundings(call, []);
+  const around = await readRelatedObjects(call, []);
   const planned: PlannedSnapshot[] = [];
   for (const snapshot of snapshots) {
     const { name: offered = '', createdSeconds = 0, expirySeconds = 0 } = snapshot;
     const name = checkName('snapshot', offered);
-const body = toBody(snapshot);
+    const body = toBody(snapshot);
     try {
       const wanted = { ...readLayer(body), ephemeral: false, profiles: readProfiles(body) ?? [] };
       const blank = { ...instance, spec: { profiles: [...wanted.profiles] } };

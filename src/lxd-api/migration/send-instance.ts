@@ -15,7 +15,7 @@ import type { Body } from '../body.ts';
 import type { Call } from '../call.ts';
 import { resourcesOf } from '../instances/follow.ts';
 import { requireGranted } from '../instances/grants.ts';
-import { readSurroundings } from '../instances/read-surroundings.ts';
+import { readRelatedObjects } from '../instances/read-surroundings.ts';
 import { formatJson, type Reply } from '../reply.ts';
 import { subresourcePath } from '../streams/subresource.ts';
 import { ownTransport, type OfferedSnapshot } from './messages.ts';
@@ -32,7 +32,7 @@ export async function sendInstance(
 ): Promise<Reply> {
   requireCopyable(instance, body, Boolean(body.json['target']));
   await requireGranted(call, (only && withSettingsOf(instance, only)) ?? instance);
-  const around = await readSurroundings(call, [instance]);
+  const around = await readRelatedObjects(call, [instance]);
   const sent = all.filter(
     ({ metadata, status }) => status?.takenAt && metadata.annotations?.[exportedAnnotation] === undefined,
   );

@@ -102,7 +102,7 @@ async function checkNewName(call: Call, body: Body): Promise<string> {
 
 async function renameAcl(call: Call): Promise<Reply> {
   const acl = await getUnused(call, 'rename');
-const body = await call.readBody();
+  const body = await call.readBody();
   const name = await checkNewName(call, body);
   body.finish();
   const { annotations = {}, labels = {} } = acl.metadata;

@@ -49,7 +49,7 @@ export const forwardRoutes: RouteGroup = {
     { method: 'GET', path, handle: async (call) => show(viewForward(await getGroup(call))) },
     ...updateRoutes(path, async (call, merge) => {
       const network = await getNetwork(call);
-const [forward, ...others] = await getGroup(call);
+      const [forward, ...others] = await getGroup(call);
       await changeOrRevert(call, networkForwards, forward, {
         change(stored) {
           const { targets } = stored.spec;
@@ -103,7 +103,7 @@ async function getGroup(call: Call): Promise<Group> {
 
 async function createForward(call: Call): Promise<Reply> {
   const network = await getNetwork(call);
-const body = await call.readBody();
+  const body = await call.readBody();
   const given = body.text('listen_address') ?? '';
   if (
     isIP(given) === 0 ||
@@ -122,7 +122,7 @@ const body = await call.readBody();
     !isGranted(draft, network);
   const forward = await call.clusterApi.create(networkForwards, draft, call.signal);
   const key = keyOf(forward);
-const subnet = `${spec.listenAddress}/${isIP(given) === 4 ? 32 : 128}`;
+  const subnet = `${spec.listenAddress}/${isIP(given) === 4 ? 32 : 128}`;
   try {
     if (needsGrant)
       await grantOnNetwork(call, { key, field: 'listenAddresses', network: spec.network, subnet });

@@ -162,7 +162,7 @@ async function createNetwork(call: Call): Promise<Reply> {
   const body = await call.readBody();
   const name = checkName('network', body.text('name'));
   const given = body.text('type');
-const description = body.text('description');
+  const description = body.text('description');
   const config = body.values('config') ?? {};
   body.finish();
   await requireFreeName(call, networks, name, 'The network already exists');
@@ -200,7 +200,7 @@ async function renameNetwork(given: Call): Promise<Reply> {
   const call = { ...given, signal: given.lasting };
   const [network, body] = await Promise.all([getNetwork(call), call.readBody()]);
   const before = network.metadata.name;
-const name = checkName('network', body.text('name'));
+  const name = checkName('network', body.text('name'));
   body.finish();
   await requireFreeName(call, networks, name, `Network "${name}" already exists`);
   if ((await listObjects(call, members)).length > 1)

@@ -138,7 +138,7 @@ export async function completePending<T extends KubernetesObject>(
   create: (shared: Values, configs: Pending['configs']) => Promise<void>,
 ): Promise<void> {
   const pending = await findPending(call, kind, name);
-const all = (await listIfAllowed(call, members)) ?? [];
+  const all = (await listIfAllowed(call, members)) ?? [];
   const names = all.map(({ metadata }) => metadata.name);
   const { own, shared } = splitConfig(config, ownKeys);
   const [ownKey] = Object.keys(own);

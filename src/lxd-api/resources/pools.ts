@@ -109,7 +109,7 @@ async function createPool(call: Call): Promise<Reply> {
   const name = checkName('storage pool', body.text('name'));
   const driver = body.text('driver') as StoragePool['spec']['driver'] | undefined; // the API refuses other values
   const description = body.text('description');
-const config = body.values('config') ?? {};
+  const config = body.values('config') ?? {};
   body.finish();
   if (driver === undefined) throw new LxdError(400, 'No driver provided');
   await requireFreeName(call, storagePools, name, `Storage pool "${name}" already exists`);

@@ -265,7 +265,7 @@ async function writeProject(call: Call, before: Project, wanted: Project, isDryR
   await writeSpec(inside, resourceQuotas, quotaName, specOf(before), specOf(wanted));
   await writeSpec(inside, restrictions, restrictionName, before.restriction, wanted.restriction);
   const { clusterApi, signal } = call;
-const { metadata } = before.namespace;
+  const { metadata } = before.namespace;
   const annotations = mergeDiff(metadata.annotations ?? {}, wanted.namespace.metadata.annotations ?? {});
   if (annotations === undefined) return;
   await clusterApi.mergePatch(namespaces, metadata, { metadata: { annotations } }, { isDryRun }, signal);

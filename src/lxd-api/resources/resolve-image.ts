@@ -58,7 +58,7 @@ export async function resolveImage(
 
 async function findLocal(call: Call, source: Body): Promise<Image> {
   const alias = source.text('alias') ?? '';
-const fingerprint = source.text('fingerprint') ?? '';
+  const fingerprint = source.text('fingerprint') ?? '';
   const project = toObjectName(source.text('project') ?? call.namespace, 'project');
   const catalog = await readCatalog(call);
   const hasCopies = catalog.some(({ images: all }) => all.some(originalOf));
@@ -75,7 +75,7 @@ export function findRemoteSource(
   source: Body,
 ): { readonly remote: string; readonly alias: string } {
   const server = source.text('server') ?? '';
-const protocol = source.text('protocol') ?? 'lxd';
+  const protocol = source.text('protocol') ?? 'lxd';
   const alias = source.text('alias') ?? source.text('fingerprint') ?? '';
   if (
     !['', 'pull'].includes(source.text('mode') ?? '') ||

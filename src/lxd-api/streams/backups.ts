@@ -44,7 +44,7 @@ export function backupRoutes<T extends KubernetesObject>(
   subjects: Subjects<T>,
 ): readonly Route[] {
   const all = `${base}/backups`;
-const one = `${base}/backups/:backup`;
+  const one = `${base}/backups/:backup`;
   return [
     { method: 'GET', path: all, handle: (call) => listBackups(call, subjects) },
     { method: 'POST', path: all, handle: (call) => createBackup(call, subjects) },

@@ -24,11 +24,11 @@ const failures = new Map([
 
 export async function exec(call: Call): Promise<Reply> {
   const body = await call.readBody();
-  const hasSockets = (body.flag('wait-for-websocket')) ?? false;
-const isRecorded = (body.flag('record-output')) ?? false;
+  const hasSockets = body.flag('wait-for-websocket') ?? false;
+  const isRecorded = body.flag('record-output') ?? false;
   const interactive = body.flag('interactive') ?? false;
   const command = body.texts('command') ?? [];
-const environment = body.values('environment') ?? {};
+  const environment = body.values('environment') ?? {};
   const query = readQuery(body, command, environment);
   body.finish();
   if (hasSockets && isRecorded)

@@ -41,8 +41,8 @@ export async function getFile(call: Call): Promise<Reply | undefined> {
 
 export async function postFile(call: Call): Promise<Reply> {
   const at = readPath(call);
-const type = (readHeader(call, 'type')) ?? 'file';
-const write = (readHeader(call, 'write')) ?? 'overwrite';
+  const type = readHeader(call, 'type') ?? 'file';
+  const write = readHeader(call, 'write') ?? 'overwrite';
   if (write !== 'overwrite' && write !== 'append') throw new LxdError(400, `Bad file write mode: ${write}`);
   const put = async (query: Record<string, string>, body = Readable.from([])): Promise<Reply> => {
     await text(await askFiles(call, { method: 'PUT', body }, { ...query, at }));

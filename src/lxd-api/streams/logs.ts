@@ -47,8 +47,8 @@ export async function sendLog(call: Call): Promise<undefined> {
 
 export async function deleteLog(call: Call): Promise<Reply> {
   const instance = await getInstance(call);
-const file = call.param('file');
-const recordings = recordingsOf(call);
+  const file = call.param('file');
+  const recordings = recordingsOf(call);
   if (file === consoleFile || file === nameDriverLog(instance))
     throw new LxdError(400, `${file} may not be deleted`);
   const recording = recordings.list(call).find((one) => one.file === file);

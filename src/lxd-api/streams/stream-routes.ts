@@ -67,8 +67,8 @@ export const streamRoutes: RouteGroup = {
 async function attachConsole(call: Call): Promise<Reply> {
   const body = await call.readBody();
   const type = body.text('type') ?? 'console';
-  const columns = (body.integer('width')) ?? 0;
-const rows = (body.integer('height')) ?? 0;
+  const columns = body.integer('width') ?? 0;
+  const rows = body.integer('height') ?? 0;
   body.finish();
   if (type !== 'console') throw notSupported(`The console type "${type.slice(0, 40)}"`);
   const { metadata } = await getRunningInstance(call);
@@ -91,7 +91,7 @@ async function serveSftp(call: Call): Promise<undefined> {
     throw new LxdError(400, 'Missing or invalid upgrade header');
   const { metadata } = await getInstance(call);
   const stdin = new PassThrough();
-const stdout = new PassThrough();
+  const stdout = new PassThrough();
   const stderr = new Writable({ write: (_chunk, _encoding, done) => done() });
   const open = (sftp: 'read' | 'write'): Promise<RemoteProgram> =>
     openSession(call, subresourcePath(metadata, 'files', { sftp, stdin: 'true' }), { stdin, stdout, stderr });

@@ -2,7 +2,13 @@ import type { KubernetesObject } from '../../api/meta.ts';
 import { asObject, valueAt } from '../../base/json-object.ts';
 import { findRule, isOlderKey } from '../key-tables.ts';
 import type { Values } from '../lxd-objects.ts';
-import { isNeedless, isState, patchConfig, patchSpec, type ConfigRules } from '../translate-config.ts';
+import {
+  isRedundantSetting,
+  isState,
+  patchConfig,
+  patchSpec,
+  type ConfigRules,
+} from '../translate-config.ts';
 import { guardOf, readSpellings, withSpellings } from './spellings.ts';
 
 type Specified = Pick<KubernetesObject, 'metadata'> & { readonly spec?: object | undefined };
@@ -44,7 +50,8 @@ export function writeConfig<T extends Specified>(rules: ConfigRules, object: T, 
   // Two keys can share a field, as user.user-data and cloud-init.user-data do.
   const touched = new Set(changed.map((key) => String(findRule(rules.keys, key)?.path ?? key)));
   const settings = given.filter(
-    (one) => touched.has(String(findRule(rules.keys, one[0])?.path ?? one[0])) && !isNeedless(rules, one),
+    (one) =>
+      touched.has(String(findRule(rules.keys, one[0])?.path ?? one[0])) && !isRedundantSetting(rules, one),
   );
   return rememberConfig(rules, { ...object, spec: patchSpec(cleared, patchConfig(rules, settings)) }, config);
 }
@@ -61,7 +68,7 @@ export function rememberConfig<T extends Specified>(rules: ConfigRules, object: 
   );
   const spellings = differing.map((key) => {
     const fields = readFields(rules, object.spec, key);
-const text = wanted.get(key) ?? null;
+    const text = wanted.get(key) ?? null;
     // Store `true` instead of a text that equals the field's value, which may be long.
     return [key, [guardOf(fields), text === fields[0] ? true : text]] as const;
   });

@@ -33,7 +33,7 @@ export function writeDevices<T extends Layer>(
   resolve: (values: Values) => Values = (values) => values,
 ): T {
   const shown = showDevices(object, findPool);
-const stored = new Map(Object.entries(object.spec.devices ?? {}));
+  const stored = new Map(Object.entries(object.spec.devices ?? {}));
   if (isDeepStrictEqual(shown, given)) return object;
   const devices = new Map<string, InstanceDevice>();
   const spellings = new Map<string, readonly [string, Values]>();

@@ -6,7 +6,7 @@ import type { Profile } from '../../api/generated/profile.ts';
 import type { Snapshot } from '../../api/generated/snapshot.ts';
 import { findDefaultHwaddr } from '../../api/instance/device-names.ts';
 import { transferLabel } from '../../api/link/replica.ts';
-import { keyBeside } from '../../api/resource.ts';
+import { keyInNamespaceOf } from '../../api/resource.ts';
 import { selectSnapshots, shortNameOf, isLxdBackup } from '../../api/storage/snapshot-names.ts';
 import { withSettingsOf } from '../../api/storage/snapshot-settings.ts';
 import { instanceRules, profileRules } from '../instance-settings.ts';
@@ -72,7 +72,7 @@ export function findPoolFor(
   object: Instance | Profile,
   { poolsOfVolumes }: Pick<Surroundings, 'poolsOfVolumes'>,
 ): FindPool {
-  return (volume) => poolsOfVolumes.get(keyBeside(object, volume));
+  return (volume) => poolsOfVolumes.get(keyInNamespaceOf(object, volume));
 }
 
 export function showProfile(profile: Profile, around: Pick<Surroundings, 'poolsOfVolumes'>): Layer {
@@ -97,7 +97,7 @@ export function showInstance(instance: Instance, around: Surroundings): Instance
   const { metadata, spec, status } = instance;
   const own = showWritable(instance, around);
   const layers = [
-    ...own.profiles.flatMap((name) => around.profiles.get(keyBeside(instance, name)) ?? []),
+    ...own.profiles.flatMap((name) => around.profiles.get(keyInNamespaceOf(instance, name)) ?? []),
     own,
   ];
   const all = Object.entries(Object.assign({}, ...layers.map(({ devices }) => devices)) as LxdDevices);
@@ -151,7 +151,7 @@ export function showSnapshot(snapshot: Snapshot, instance: Instance, around: Sur
 
 /** Returns undefined if the Image has been updated since the disk was created from it. */
 function findImage(instance: Instance, { images }: Surroundings): Image | undefined {
-  const image = images.get(keyBeside(instance, instance.spec.image ?? ''));
+  const image = images.get(keyInNamespaceOf(instance, instance.spec.image ?? ''));
   return (instance.status?.imageDigest ?? image?.status?.digest) === image?.status?.digest
     ? image
     : undefined;

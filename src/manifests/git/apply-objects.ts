@@ -57,7 +57,7 @@ export function recall({ findings, watches }: ApplyDeps, planned: PlannedObject)
   return holds ? finding : undefined;
 }
 
-export interface Manner {
+export interface ApplyMode {
   /** Compares the objects without changing them. */
   readonly isDryRun: boolean;
   /** Called once for each object that differed. */
@@ -68,7 +68,7 @@ export interface Manner {
 export async function applyObjects(
   deps: ApplyDeps,
   objects: readonly PlannedObject[],
-  manner: Manner,
+  manner: ApplyMode,
   signal: AbortSignal,
 ): Promise<readonly Diagnostic[]> {
   const problems: Diagnostic[] = [];
@@ -88,7 +88,7 @@ export async function applyObjects(
 async function applyAndNote(
   deps: ApplyDeps,
   planned: PlannedObject,
-  { isDryRun, found }: Manner,
+  { isDryRun, found }: ApplyMode,
   signal: AbortSignal,
 ): Promise<void> {
   const { key, object: sent } = planned;

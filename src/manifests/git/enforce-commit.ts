@@ -127,7 +127,7 @@ async function prune(
   signal: AbortSignal,
 ): Promise<Pruning> {
   const id = inventoryIdOf(repository);
-const source = nameSource(repository);
+  const source = nameSource(repository);
   const stored = await clusterApi.get(configMaps, inventoryName(id), signal);
   const pruning = await pruneRepository(
     accountApi,

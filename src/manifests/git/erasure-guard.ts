@@ -6,7 +6,7 @@ import { describeError } from '../../base/describe-error.ts';
 import { briefLine } from '../../base/plain-line.ts';
 import type { Diagnostic } from '../../documents/document-error.ts';
 import { describeRef, formatRef, refOf } from '../object-ref.ts';
-import { applyObjects, recall, type ApplyDeps, type Manner } from './apply-objects.ts';
+import { applyObjects, recall, type ApplyDeps, type ApplyMode } from './apply-objects.ts';
 import type { Erasure, Loss, Withheld } from './erasure.ts';
 import { listLines, longestLine, planChanges } from './plan-changes.ts';
 import type { PlannedObject } from './plan-commit.ts';
@@ -38,7 +38,7 @@ export class ErasureGuard {
   }
 
   /** Applies the objects that may differ from the commit. Returns the problems. */
-  apply(manner: Manner, signal: AbortSignal): Promise<readonly Diagnostic[]> {
+  apply(manner: ApplyMode, signal: AbortSignal): Promise<readonly Diagnostic[]> {
     const { objects } = this.#kept.plan;
     if (manner.isDryRun) return applyObjects(this.#deps, objects, manner, signal);
     const due = objects.filter((planned) => {
@@ -67,7 +67,7 @@ export class ErasureGuard {
    */
   async #applyPart(
     objects: readonly PlannedObject[],
-    manner: Manner,
+    manner: ApplyMode,
     signal: AbortSignal,
   ): Promise<readonly Diagnostic[]> {
     const [first] = objects;

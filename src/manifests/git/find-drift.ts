@@ -40,7 +40,7 @@ export function describeDrift({ fields, managers }: Drift): string {
 function* listDifferences(left: unknown, right: unknown, path: string): Generator<string> {
   if (isDeepStrictEqual(left, right)) return;
   const one = left ?? {};
-const other = right ?? {};
+  const other = right ?? {};
   if (!isJsonObject(one) || !isJsonObject(other) || isDeepStrictEqual(one, other)) {
     yield path;
     return;

@@ -35,7 +35,7 @@ export async function findHold(
 ): Promise<Hold | undefined> {
   const { hold = '', approvedCommit } = repository.spec;
   const allowed = allowedLevels[hold];
-const commit = next.stored.content.commit.id;
+  const commit = next.stored.content.commit.id;
   if (allowed === undefined || commit === approvedCommit) return undefined;
   try {
     const plan = await requestPlan(deps, repository, next, signal);

@@ -29,9 +29,9 @@ export function pruneRepository(
   signal: AbortSignal,
 ): Promise<Pruning> {
   const vanished = listVanished(before, new Set([...after.values()].flat().map(formatRef)));
-  const spares = (live: KubernetesObject): boolean => isSpared(repository.spec, live);
+  const spares = (live: KubernetesObject): boolean => isExemptFromPruning(repository.spec, live);
   return pruneObjects(
-    { clusterApi, kinds, source: nameSource(repository), isSpared: spares, mayDelete },
+    { clusterApi, kinds, source: nameSource(repository), isExemptFromPruning: spares, mayDelete },
     vanished,
     signal,
   );
@@ -53,7 +53,7 @@ export async function listPruned(
 }
 
 /** Whether an object that was removed from the directory is kept instead of pruned. */
-export function isSpared(
+export function isExemptFromPruning(
   { prune = 'KeepData' }: Pick<GitRepository['spec'], 'prune'>,
   { kind, metadata }: KubernetesObject,
 ): boolean {

@@ -3,7 +3,7 @@ import { setCondition } from '../../api/conditions.ts';
 import { memberRotationCondition } from '../../api/cluster/authority.ts';
 import { succeedsWithin } from '../../base/deadline.ts';
 import { describeError } from '../../base/describe-error.ts';
-import { inStep } from '../../base/in-step.ts';
+import { alignTimer } from '../../base/align-timer.ts';
 import { isAborted } from '../../runtime/backoff.ts';
 import type { ClusterApi } from '../../runtime/cluster-api.ts';
 import { followChanges } from '../../runtime/follow-changes.ts';
@@ -45,7 +45,7 @@ export async function followRotation(deps: FollowRotationDeps, signal: AbortSign
       }
       return false;
     });
-    await changes.wait(isDone ? inStep(clock, lookEveryMs) : retryMs, signal);
+    await changes.wait(isDone ? alignTimer(clock, lookEveryMs) : retryMs, signal);
   }
 }
 
@@ -64,7 +64,7 @@ async function look(deps: FollowRotationDeps, done: Done, signal: AbortSignal): 
   if (!done.isCurrent) return false;
   const { revision, exchange } = record.read();
   const begun = await readRotationFile(context.dataDir);
-  const duty = planOwnDuty(exchange, begun, context.identity.authority.certPem);
+  const duty = planRotationStep(exchange, begun, context.identity.authority.certPem);
   const key = `${duty.kind} ${revision}`;
   if (key === done.duty) return true;
   if (duty.kind === 'carry out') await carryOut(deps, duty.exchange);
@@ -114,7 +114,7 @@ function describeStep(exchange: CaRotation): string {
 }
 
 /** Decides from the stored rotation, the one in this member's rotation file, and the PEM of its signing CA. */
-export function planOwnDuty(
+export function planRotationStep(
   stored: CaRotation | undefined,
   begun: OpenRotation | undefined,
   signing: string,

@@ -33,14 +33,14 @@ export interface JoiningHost {
 }
 
 /** A member that matches the token's fingerprint, and the request to send it. */
-export interface Approach {
+export interface JoinTarget {
   readonly memberAddress: string;
   readonly credentials: MemberCredentials;
   readonly request: JoinRequest;
 }
 
 /** Finds a reachable member among the token's addresses. Sends nothing until its CA matches the token's fingerprint. */
-export async function approachCluster(host: JoiningHost, signal: AbortSignal): Promise<Approach> {
+export async function approachCluster(host: JoiningHost, signal: AbortSignal): Promise<JoinTarget> {
   const { token, address, keyPem, version, featureLevels, memberConfig = [], clock } = host;
   const { serverName: name, secret } = token;
   const { memberAddress, caPem } = await findMember(host, signal);

@@ -9,13 +9,13 @@ import { followChanges } from '../../runtime/follow-changes.ts';
 import type { EventRecorder } from '../../runtime/record-event.ts';
 import { editOwnStatus } from '../edit-own-status.ts';
 import type { OwnMember } from '../files/member-identity.ts';
-import { type ClockWitnesses, clockFileOf, recordTime } from './clock-witnesses.ts';
+import { type ClockReferences, clockFileOf, recordTime } from './clock-references.ts';
 import { findMajorityOffset, toleranceMs } from './judge-clock.ts';
 import type { MemberClock } from './member-clock.ts';
 
 export interface CheckClockDeps extends OwnMember {
   readonly clock: MemberClock;
-  readonly witnesses: ClockWitnesses;
+  readonly witnesses: ClockReferences;
   readonly listPeers: () => readonly Peer[];
 }
 
@@ -54,7 +54,7 @@ export async function watchClock(deps: ReportDeps, signal: AbortSignal): Promise
 export async function checkClock(deps: CheckClockDeps, signal: AbortSignal): Promise<ConditionText> {
   const { clock, config, dataDir, identity, random, witnesses } = deps;
   const hostMs = clock.host.now();
-const startMs = clock.monotonicMs();
+  const startMs = clock.monotonicMs();
   const others = deps
     .listPeers()
     .filter(({ id, publicKeySha256 }) => id !== config.id && publicKeySha256 !== identity.publicKeySha256);

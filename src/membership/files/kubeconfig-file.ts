@@ -1,7 +1,7 @@
 import { readFile } from 'node:fs/promises';
 import { dump, load } from 'js-yaml';
 import { ignoreCodes } from '../../base/system-code-of.ts';
-import { oneAtATime } from '../../base/turns.ts';
+import { oneAtATime } from '../../base/keyed-mutex.ts';
 import { replaceFile } from '../../base/replace-file.ts';
 
 /** Serializes the edits of this host's admin kubeconfig. */
@@ -15,7 +15,7 @@ export interface KubeconfigEditor {
 }
 
 export function createKubeconfigEditor(path: string): KubeconfigEditor {
-  const inTurn = oneAtATime();
+  const withVolumeLock = oneAtATime();
   async function editNow<T extends object>(
     change: (file: T) => Promise<T | undefined> | T | undefined,
   ): Promise<boolean> {
@@ -27,5 +27,5 @@ export function createKubeconfigEditor(path: string): KubeconfigEditor {
     return true;
   }
 
-  return { path, edit: (change) => inTurn(() => editNow(change)) };
+  return { path, edit: (change) => withVolumeLock(() => editNow(change)) };
 }

@@ -38,7 +38,7 @@ export async function readIdentity(dataDir: DataDir): Promise<MemberIdentity> {
     const read = (file: string): Promise<string> => readFile(file, 'utf8');
     const own = { certPem: await read(clusterCert), keyPem: await read(clusterKey) };
     const certPem = await read(memberCert);
-const keyPem = await read(memberKey);
+    const keyPem = await read(memberKey);
     const exchange = await readRotationFile(dataDir);
     const authority = new X509Certificate(own.certPem);
     const certificate = new X509Certificate(certPem);

@@ -1,6 +1,6 @@
 import type { Clock } from '../../base/clock.ts';
 import { describeError } from '../../base/describe-error.ts';
-import { inStep } from '../../base/in-step.ts';
+import { alignTimer } from '../../base/align-timer.ts';
 import type { Logger } from '../../base/logger.ts';
 import type { PeerDirectory } from '../../consensus/membership/membership.ts';
 import type { StoreReader } from '../../consensus/store/store.ts';
@@ -32,7 +32,7 @@ export async function reconcileEssentials(deps: EssentialsDeps, signal: AbortSig
   const { store, clusterApi, clock, logger, hasArrived, authority, syncDefinitions } = deps;
   let settledRevision: number | undefined;
   let waitingTokens = 0;
-  while (await pause(clock, inStep(clock, lookEveryMs), signal)) {
+  while (await pause(clock, alignTimer(clock, lookEveryMs), signal)) {
     // Read the revision first, so that any write during this pass, including our own, triggers another pass.
     const { revision } = store;
     const hasNews = revision !== settledRevision;

@@ -18,7 +18,7 @@ export interface Activation {
 }
 
 /** What a member reports to the other cluster. */
-export interface Greeting {
+export interface LinkReport {
   readonly member: string;
   readonly addresses: readonly string[];
   readonly estate: FailoverScope;

@@ -19,7 +19,7 @@ import type { LeadershipView } from '../../consensus/store/store.ts';
 import type { ClusterApi } from '../../runtime/cluster-api.ts';
 import { isAddressList, isLinkServerName } from '../client/link-token.ts';
 import { readPosted } from '../member-routes.ts';
-import { linkPath, listOwnAddresses, tokenEndMs, type Activation, type Greeting } from './link-protocol.ts';
+import { linkPath, listOwnAddresses, tokenEndMs, type Activation, type LinkReport } from './link-protocol.ts';
 import { reportFailoverScope, reportStarts } from './report-failover-scope.ts';
 
 export interface LinkRouteDeps {
@@ -67,7 +67,7 @@ async function greet(
     throw apiError('ServiceUnavailable', `member ${memberName} has no leader`);
   const { items } = await clusterApi.list(members, { resourceVersion: '0' }, signal);
   const estate = await reportFailoverScope(clusterApi, link, signal);
-  const greeting: Greeting = { member: memberName, addresses: listOwnAddresses(items), estate };
+  const greeting: LinkReport = { member: memberName, addresses: listOwnAddresses(items), estate };
   return jsonAnswer(200, greeting);
 }
 

@@ -2,7 +2,7 @@ import { X509Certificate } from 'node:crypto';
 import { membersGroup } from '../../api/names.ts';
 import { pinOfKey } from './keys.ts';
 
-export interface Vouching {
+export interface MemberTrust {
   /** Returns the PEM of the trusted CAs. */
   readonly authorities: () => readonly string[];
   /** Whether the key belongs to a member. Such a key needs no CA, which may have been rotated. */
@@ -16,7 +16,7 @@ export interface Vouching {
 export function isMemberOf({
   authorities,
   isKnownKey = () => false,
-}: Vouching): (certificate: X509Certificate) => boolean {
+}: MemberTrust): (certificate: X509Certificate) => boolean {
   return (certificate) => {
     if (isKnownKey(pinOfKey(certificate.publicKey))) return true;
     if (!certificate.subject.split('\n').includes(`O=${membersGroup}`)) return false;

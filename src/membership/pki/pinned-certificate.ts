@@ -39,7 +39,7 @@ export function signAnchor(
 export function isAnchorCurrent(anchorPem: string, authority: KeyedCertificate, memberPem: string): boolean {
   try {
     const anchor = new X509Certificate(anchorPem);
-const member = new X509Certificate(memberPem);
+    const member = new X509Certificate(memberPem);
     return (
       anchor.verify(new X509Certificate(authority.certPem).publicKey) &&
       anchor.subjectAltName === `DNS:${lxdServerName}, ${member.subjectAltName ?? ''}` &&

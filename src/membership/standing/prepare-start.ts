@@ -7,9 +7,9 @@ import { setAside } from '../../consensus/recovery/set-aside.ts';
 import { writeConfig, type MemberConfig } from '../files/config.ts';
 import { OperatorError } from '../../base/operator-error.ts';
 import type { OwnMember } from '../files/member-identity.ts';
-import { askStanding } from './ask-standing.ts';
+import { queryMembership } from './query-membership.ts';
 import { adviseReset, MemberRemovedError } from './member-removed-error.ts';
-import { decideStart } from './evaluate-standing.ts';
+import { decideStart } from './evaluate-membership.ts';
 import { askToRejoin } from './rejoin.ts';
 
 export type PrepareDeps = Omit<OwnMember, 'random'>;
@@ -29,7 +29,7 @@ export async function prepareStart(deps: PrepareDeps): Promise<MemberConfig> {
   );
   // A former voter must ask every member, because only one may know of a recovery. A host without a database has no vote.
   const asked = existsSync(dataDir.database) ? others : others.slice(0, askedWithoutDatabase);
-  const verdict = decideStart(await askStanding(deps, asked), config.epoch ?? 1);
+  const verdict = decideStart(await queryMembership(deps, asked), config.epoch ?? 1);
   if (verdict.kind === 'stay down')
     throw new MemberRemovedError(verdict.because, adviseReset(dataDir.root), verdict.isReleased);
   if (verdict.kind === 'start anew') return await startFresh(deps, others, verdict.because);

@@ -4,8 +4,8 @@ import type { Peer } from '../../consensus/membership/membership.ts';
 import { pause } from '../../runtime/backoff.ts';
 import { OperatorError } from '../../base/operator-error.ts';
 import { tryMember, type MemberReply } from '../client/post-to-member.ts';
-import { credentialsOf, type AskDeps } from './ask-standing.ts';
-import { rejoinPath, type RejoinAnswer, type StandingRequest } from './standing-protocol.ts';
+import { credentialsOf, type AskDeps } from './query-membership.ts';
+import { rejoinPath, type RejoinAnswer, type MembershipRequest } from './membership-protocol.ts';
 
 const limits = { connectMs: 2_000, replyMs: 30_000 };
 // The timeout is long enough for hosts that start together after a power failure. After that, the service manager
@@ -50,7 +50,7 @@ async function tryOne(
   address: string,
   others: readonly Peer[],
 ): Promise<MemberReply> {
-  const content: StandingRequest = { clusterId: config.clusterId, id: config.id };
+  const content: MembershipRequest = { clusterId: config.clusterId, id: config.id };
   const ask = (at: string): Promise<MemberReply> =>
     tryMember({ address: at, path: rejoinPath, content }, credentialsOf(identity, others), limits);
   const reply = await ask(address);

@@ -8,11 +8,11 @@ import {
   snapshots,
   storageVolumes,
 } from '../../api/generated/resources.ts';
-import { isGivenUp } from '../../api/healing/is-given-up.ts';
+import { isForceRemoved } from '../../api/healing/is-given-up.ts';
 import type { KubernetesObject, OwnerReference } from '../../api/meta.ts';
 import type { Resource } from '../../api/resource.ts';
 import { snapshotSources } from '../../api/storage/snapshot-source.ts';
-import { findFate } from '../../apiserver/builtin-controllers/garbage-collector.ts';
+import { findOwnerState } from '../../apiserver/builtin-controllers/garbage-collector.ts';
 import { mentions } from '../../apiserver/builtin-controllers/ownership-index.ts';
 import type { KindRegistry } from '../../apiserver/registry/kind-registry.ts';
 import { prefixOf } from '../../apiserver/registry/storage-key.ts';
@@ -54,7 +54,7 @@ function collectOwnerless(scenario: Scenario, registry: KindRegistry, resource: 
   for (const { after } of scenario.listTransitions(resource)) {
     const { namespace, ownerReferences: owners = [] } = after?.metadata ?? {};
     const isGone = (owner: OwnerReference): boolean =>
-      findFate({ registry, store: scenario.store }, owner, namespace) === 'gone';
+      findOwnerState({ registry, store: scenario.store }, owner, namespace) === 'gone';
     if (after === undefined || owners.length === 0 || !owners.every(isGone)) continue;
     scenario.remove(resource, after.metadata);
     scenario.note(after, { type: 'Delete', message: 'deleted, because none of its owners exists' });
@@ -118,7 +118,7 @@ function isOrphaning({ store }: Scenario, { metadata: { uid = '' } }: Kubernetes
 }
 
 function followForcedRemoval(scenario: Scenario, member: Member): void {
-  if (!isGivenUp(member.metadata)) return;
+  if (!isForceRemoved(member.metadata)) return;
   for (const instance of scenario.viewAfter().list(instances)) {
     if (instance.status?.member !== member.metadata.name) continue;
     scenario.remove(instances, instance.metadata);

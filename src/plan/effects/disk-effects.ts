@@ -14,7 +14,7 @@ interface DiskRequest {
 /** Compares the restore and rebuild requests. One that was already waiting counts too, if the change removes its obstacle. */
 export function compareDiskRequests(before: HostView, after: HostView): Effect | undefined {
   const earlier = findDiskRequest(before);
-const request = findDiskRequest(after);
+  const request = findDiskRequest(after);
   const wasUnderway = earlier?.id === request?.id && earlier?.effect.type === request?.effect.type;
   return wasUnderway ? undefined : request?.effect;
 }

@@ -22,7 +22,7 @@ function describeChange(network: Network, wireGuardPort: number | undefined): st
   const { metadata, spec, status } = network;
   const mtuOf = (one: Network): number => networkSettings(one).bridge.mtu;
   const from = mtuOf(network);
-const to = mtuOf({ ...network, status: { ...status, wireGuardPort } });
+  const to = mtuOf({ ...network, status: { ...status, wireGuardPort } });
   const gap = `network ${metadata.name} is interrupted between members for a few seconds`;
   if (wireGuardPort === undefined) return `${gap}, and then carries clear text`;
   if (from !== to)

@@ -47,7 +47,7 @@ function followHost(
   const earlier = scenario.before.get(kinds.instances, instance.metadata);
   if (earlier?.status?.member === undefined || earlier.metadata.uid !== instance.metadata.uid) return [];
   const settings = new Array<KubernetesObject>();
-const sources = new Array<KubernetesObject>();
+  const sources = new Array<KubernetesObject>();
   const after = readOnHost(instance, trackWritten(scenario, view, settings));
   const inputs = readInputs(after, trackWritten(scenario, view, sources));
   const isWritten = scenario.isWritten(kinds.instances, instance.metadata);

@@ -28,7 +28,7 @@ export function restartFor(reason: string): Effect {
 export function compareOnHost(before: HostView, after: HostView): readonly Effect[] {
   const staysUp = before.isWantedUp && after.isWantedUp;
   const erasure = compareDiskRequests(before, after);
-const poolMove = findPoolMove(before, after);
+  const poolMove = findPoolMove(before, after);
   const reason = erasure?.type === 'Erase' ? 'the new root disk' : poolMove && 'the move';
   return [
     findSettingChange(before, after),
@@ -91,7 +91,7 @@ function listRunChanges(before: HostView, after: HostView): readonly Effect[] {
   }
   if (!before.isWantedUp) return [{ type: 'Start', message: 'started' }];
   const wasFrozen = wantsFrozen(before.instance.spec);
-const isFrozen = wantsFrozen(after.instance.spec);
+  const isFrozen = wantsFrozen(after.instance.spec);
   if (wasFrozen === isFrozen) return [];
   return [isFrozen ? { type: 'Stop', message: 'frozen' } : { type: 'Start', message: 'resumed' }];
 }
@@ -111,7 +111,7 @@ function endsAtStop({ instance, expanded: settings }: HostView): boolean {
 function findPoolMove(before: HostView, after: HostView): Effect | undefined {
   const { spec, status } = after.instance;
   const named = before.parts?.pool.metadata.name;
-const pool = after.parts?.pool;
+  const pool = after.parts?.pool;
   if (pool === undefined || spec.moveToPool !== pool.metadata.name) return undefined;
   if (status?.sharedPool !== undefined || isSharedDriver(pool.spec.driver)) return undefined;
   const to = spec.moveToPool;
@@ -133,6 +133,6 @@ function compareSpecs(before: HostView, after: HostView): ReturnType<typeof find
   const build = ({ instance, parts }: HostView): RuntimeSpec | undefined =>
     parts && buildSpec({ stored: instance, hostName: '', rootfs: '', parts });
   const runsWith = build(before);
-const wanted = build(after);
+  const wanted = build(after);
   return runsWith && wanted && findChanges(runsWith, wanted);
 }

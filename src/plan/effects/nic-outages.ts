@@ -70,7 +70,7 @@ function describeLostAddress(
   { field, family }: (typeof families)[number],
 ): string | undefined {
   const from = before.network?.status?.[field];
-const to = after.network?.status?.[field];
+  const to = after.network?.status?.[field];
   if (from === undefined) return undefined;
   const { network } = after.nic;
   if (to === undefined)
@@ -102,11 +102,11 @@ function describeLoss(before: NicView, after: NicView, member: string): string |
   if (before.resolved?.host.isUnfiltered === true && after.resolved?.host.isUnfiltered === false)
     return `may no longer send from other addresses than its own on network ${name}`;
   const had = listPaths(before.network, member);
-const has = listPaths(after.network, member);
+  const has = listPaths(after.network, member);
   const lost = had.filter((path) => !has.includes(path));
   if (lost.length > 0) return `loses ${lost.join(', ')} on network ${name}`;
   const from = readWiring(before.network, member);
-const to = readWiring(after.network, member);
+  const to = readWiring(after.network, member);
   const fields = Object.keys(from).filter((field) => !isDeepStrictEqual(from[field], to[field]));
   return fields.length === 0
     ? undefined

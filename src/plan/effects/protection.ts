@@ -26,7 +26,7 @@ import {
 import { healableCondition } from '../../api/healing/run-lease.ts';
 import { isCopiedIn, freshCondition } from '../../api/healing/standby.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
-import { type Resource, keyBeside, keyOf, type ObjectName } from '../../api/resource.ts';
+import { type Resource, keyInNamespaceOf, keyOf, type ObjectName } from '../../api/resource.ts';
 import { poolHas } from '../../api/storage/driver-capabilities.ts';
 import type { StoreView } from '../../apiserver/admission/store-view.ts';
 import { mentions } from '../../apiserver/builtin-controllers/ownership-index.ts';
@@ -84,7 +84,7 @@ export function mayWeakenHealing(scenario: Scenario): boolean {
 export function followHealing(scenario: Scenario, world: World, clock: Clock): void {
   const failure = viewFailure(world, clock);
   const renamed = new Set(
-    scenario.listCreated(instances).map((one) => keyBeside(one, one.spec.renamedFrom ?? '')),
+    scenario.listCreated(instances).map((one) => keyInNamespaceOf(one, one.spec.renamedFrom ?? '')),
   );
   for (const instance of world.informers.instances.list().filter(wantsHealing)) {
     if (scenario.isWritten(instances, instance.metadata) || renamed.has(keyOf(instance))) continue;
@@ -146,7 +146,7 @@ function followBackups(scenario: Scenario): void {
         .flatMap(({ spec }) => listWanted(objects, spec).map(({ uid }) => uid)),
     );
   const before = listCovered(scenario.before);
-const after = listCovered(view);
+  const after = listCovered(view);
   for (const one of [...objects.instances, ...objects.volumes])
     if (before.has(uidOf(one)) && !after.has(uidOf(one)))
       noteRisk(scenario, one, 'no schedule backs it up any more');

@@ -59,7 +59,7 @@ function followUpgrade(scenario: Scenario, after: Cluster, before: Cluster | und
 
 function followUpgradeHold(scenario: Scenario, after: Cluster, before: Cluster | undefined): void {
   const held = before?.status?.upgradeHold;
-const wanted = after.spec?.upgradeHold;
+  const wanted = after.spec?.upgradeHold;
   if (held === undefined || isDeepStrictEqual(before?.spec?.upgradeHold, wanted)) return;
   const { message: end } = assessHold(after, scenario.viewAfter().list(members), held.level);
   const isEnding = wanted?.hours === 0 || wanted?.finish?.level === held.level;
@@ -126,7 +126,7 @@ function followVolume(scenario: Scenario, after: StorageVolume, before: StorageV
   if (restore !== undefined && !isDeepStrictEqual(restore, before.spec.restore))
     scenario.noteErasure(after, describeRestore(restore.snapshot).message);
   const from = after.status?.member;
-const to = after.spec.member;
+  const to = after.spec.member;
   if (from === undefined || to === undefined || to === from || to === before.spec.member) return;
   const message = `it moves from ${from} to ${to} once no instance uses it`;
   scenario.note(after, { type: 'Move', from, to, message });

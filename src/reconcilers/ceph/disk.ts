@@ -1,6 +1,6 @@
 import type { CephDisk } from '../../api/generated/ceph-disk.ts';
 import type { Member } from '../../api/generated/member.ts';
-import { isGivenUp } from '../../api/healing/is-given-up.ts';
+import { isForceRemoved } from '../../api/healing/is-given-up.ts';
 import { inUseFinalizer } from '../../api/names.ts';
 import { findLackOfPlaces } from '../../api/storage/ceph.ts';
 import type { Draft } from '../draft.ts';
@@ -55,7 +55,7 @@ function findFailure({ status }: Member, id: number | undefined): string | undef
 function findKeeping(disk: CephDisk, deps: CephDeps): Outcome | undefined {
   const { cluster, report, osd, member, part } = look(disk, deps);
   if (cluster === undefined || cluster.status?.ending === true) return undefined;
-  const isForced = isGivenUp(disk.metadata);
+  const isForced = isForceRemoved(disk.metadata);
   if (osd !== undefined) {
     const lack = findLackOfPlaces(cluster, deps.listDisks());
     return blocked('Draining', `Deleting: ${lack ?? 'its data is moving to other disks'}`);

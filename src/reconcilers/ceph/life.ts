@@ -1,5 +1,5 @@
 import type { CephCluster } from '../../api/generated/ceph-cluster.ts';
-import { isGivenUp } from '../../api/healing/is-given-up.ts';
+import { isForceRemoved } from '../../api/healing/is-given-up.ts';
 import type { Draft } from '../draft.ts';
 import { isDeleting } from '../finalizers.ts';
 import type { InUseDeps } from '../in-use.ts';
@@ -41,7 +41,7 @@ export function viewUse({ getCluster, listDisks, listMembers, listPools }: CephD
   return {
     listUsers: ({ metadata }) => [
       // After a forced deletion the pools stay, and are recreated in the next Ceph cluster.
-      ...(isGivenUp(metadata) ? [] : listPools()).map((name) => `pool ${name}`),
+      ...(isForceRemoved(metadata) ? [] : listPools()).map((name) => `pool ${name}`),
       ...listDisks().flatMap((disk) => (isDeleting(disk.metadata) ? [] : [`disk ${disk.metadata.name}`])),
     ],
     listHolders() {

@@ -48,7 +48,7 @@ const maxProblems = 100;
 export function planShutdown(cluster: Cluster, facts: ShutdownFacts): ShutdownPlan {
   const { request, killAfterSeconds = defaultKillAfterSeconds } = cluster.spec?.shutdown ?? {};
   const stored = cluster.status?.shutdown;
-const current = findShutdown(cluster);
+  const current = findShutdown(cluster);
   const since = formatTimestamp(facts.nowMs);
   const only = (status: Shutdown): ShutdownPlan => ({ status, hold: [], release: [] });
   if (request !== undefined && request !== stored?.request) {
@@ -158,7 +158,7 @@ function awaitHosts(current: Shutdown, step: HostStep, isLate: boolean, facts: S
     return { ...current, message: `waiting for member ${busy.metadata.name} to ${step.action}` };
   const problems = facts.members.flatMap((member) => {
     const { name } = member.metadata;
-const report = reportOf(member);
+    const report = reportOf(member);
     if (report?.failed === true) return `member ${name} failed to ${step.action}: see its log`;
     if (report !== undefined || member.status?.id === undefined) return [];
     if (isOnline(member)) return `member ${name} did not ${step.action} in time`;

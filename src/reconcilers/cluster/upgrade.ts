@@ -37,7 +37,7 @@ const settleMs = 15_000;
 /** Returns the next writes of an upgrade. Each step is stored in the status before it starts, so any leader can resume. */
 export function planUpgrade({ spec, status }: Cluster, world: UpgradeWorld, nowMs: number): UpgradePlan {
   const desired = spec?.upgrade;
-const before = status?.upgrade;
+  const before = status?.upgrade;
   if (desired === undefined) return cancel(before);
   if (before?.request !== desired.request) return { status: takeUp(desired, before, nowMs) };
   if (before.state !== 'Running') return { status: before };

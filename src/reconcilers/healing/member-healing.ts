@@ -1,6 +1,6 @@
 import type { HealingSettings } from '../../api/defaults.ts';
 import type { Member, MemberStatusHealing } from '../../api/generated/member.ts';
-import { isUnheard } from '../../api/healing/is-unheard.ts';
+import { isMemberOffline } from '../../api/healing/is-member-offline.ts';
 import { isDeclaredOff } from '../../api/healing/outage.ts';
 import { takeoverWaitMs } from './lease.ts';
 
@@ -33,7 +33,7 @@ function computeBoundSeconds({ spec }: Member, { thresholdMs }: HealingSettings)
 /** Returns a member's healing state: Watched; Waiting, Fencing and Fenced while offline; Quarantined when it returns. */
 export function evaluateMember(member: Member, facts: MemberFacts): Healing | undefined {
   if (facts.settings.thresholdMs === 0) return undefined;
-  const judged = isUnheard(member) ? evaluateAway(member, facts) : evaluatePresent(member);
+  const judged = isMemberOffline(member) ? evaluateAway(member, facts) : evaluatePresent(member);
   return { ...judged, boundSeconds: computeBoundSeconds(member, facts.settings) };
 }
 
@@ -84,7 +84,8 @@ function findDelay(
 /** Counts the members in `lost`, and those that are offline without having announced a shutdown. */
 export function areMostUnreachable(members: readonly Member[], lost: readonly string[]): boolean {
   const failed = members.filter(
-    (one) => lost.includes(one.metadata.name) || (isUnheard(one) && one.status?.shutDownAt === undefined),
+    (one) =>
+      lost.includes(one.metadata.name) || (isMemberOffline(one) && one.status?.shutDownAt === undefined),
   );
   return 2 * failed.length > members.length;
 }

@@ -4,7 +4,7 @@ import type { Image } from '../../api/generated/image.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import type { MaintenanceReviewStatus } from '../../api/generated/maintenance-review.ts';
 import type { Member } from '../../api/generated/member.ts';
-import { isUnheard } from '../../api/healing/is-unheard.ts';
+import { isMemberOffline } from '../../api/healing/is-member-offline.ts';
 import { findRunLease } from '../../api/healing/run-lease.ts';
 import { holdersOf } from '../../api/image/image-source.ts';
 import { sortByPriority, type BootOf } from '../../api/instance/boot-sequence.ts';
@@ -19,7 +19,7 @@ import { orderWaiting } from '../placement/waiting-order.ts';
 import { findUnusable, groupFenceDevices } from './fence-groups.ts';
 import { chooseTrust, evaluateTakeover } from './lease.ts';
 import { areMostUnreachable } from './member-healing.ts';
-import { orderByTurns } from './order-by-turns.ts';
+import { orderRoundRobin } from './round-robin.ts';
 import { findRescue } from './rescue.ts';
 
 export interface FailureDeps {
@@ -46,18 +46,18 @@ export interface FailureDeps {
 
 type Listed = NonNullable<MaintenanceReviewStatus['instances']>[number];
 type Outcome = Omit<Listed, 'name' | 'stopped'> & { readonly message: string };
-export type Fate = Outcome & Pick<Listed, 'name' | 'stopped'>;
+export type PredictedOutcome = Outcome & Pick<Listed, 'name' | 'stopped'>;
 
 export interface Failure {
   readonly quorumProblem: string | undefined;
   /** The predicted outcome for each instance, by key. An unaffected instance has no entry. */
-  readonly fates: ReadonlyMap<string, Fate>;
+  readonly fates: ReadonlyMap<string, PredictedOutcome>;
 }
 
 /** Predicts what automatic healing would do if these members failed now, at once. */
 export function predictFailure(lost: readonly string[], deps: FailureDeps): Failure {
   const members = deps.listMembers();
-  const away = new Set([...lost, ...members.filter(isUnheard).map(({ metadata }) => metadata.name)]);
+  const away = new Set([...lost, ...members.filter(isMemberOffline).map(({ metadata }) => metadata.name)]);
   const quorumProblem = evaluateLoss(lost, members);
   const storage = deps.findStorageLoss(away);
   const listOn = (member: string) => deps.instancesOn(member).filter(({ metadata }) => !isDeleting(metadata));
@@ -113,7 +113,7 @@ function findCommonObstacle(
 ): Outcome | undefined {
   if (quorumProblem !== undefined) return down('NoQuorum', 'nothing is healed without a quorum');
   const stopped = members.find(
-    (one) => lost.includes(one.metadata.name) && isUnheard(one) && one.status?.shutDownAt !== undefined,
+    (one) => lost.includes(one.metadata.name) && isMemberOffline(one) && one.status?.shutDownAt !== undefined,
   );
   if (stopped !== undefined && lost.length === 1)
     return down(
@@ -137,7 +137,7 @@ function orderLikeHealer(instances: readonly Instance[], { bootOf, evaluateHeala
   const { healed = [], others = [] } = Object.groupBy(cases, ({ healable }) =>
     healable ? 'healed' : 'others',
   );
-  return [...orderByTurns(healed, []), ...others];
+  return [...orderRoundRobin(healed, []), ...others];
 }
 
 function findOutcome(
@@ -188,8 +188,8 @@ function hasImageSource(image: Image | undefined, away: ReadonlySet<string>): bo
 function followDependencies(
   outcomes: ReadonlyMap<Instance, Outcome>,
   findDependency: FindDependency,
-): ReadonlyMap<string, Fate> {
-  const fates = new Map<string, Fate>();
+): ReadonlyMap<string, PredictedOutcome> {
+  const fates = new Map<string, PredictedOutcome>();
   const put = (instance: Instance, outcome: Outcome) =>
     fates.set(keyOf(instance), {
       name: keyOf(instance),

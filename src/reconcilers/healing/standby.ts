@@ -7,7 +7,7 @@ import { formatTimestamp } from '../../api/formats/timestamp.ts';
 import type { Instance, InstanceStandby } from '../../api/generated/instance.ts';
 import type { Member } from '../../api/generated/member.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
-import { isUnheard } from '../../api/healing/is-unheard.ts';
+import { isMemberOffline } from '../../api/healing/is-member-offline.ts';
 import {
   findFreshUntilMs,
   findPromoted,
@@ -60,7 +60,10 @@ export function planStandby(stored: Instance, facts: StandbyFacts): StandbyPlan 
   if (isBeingPromoted(instance)) return resting;
   if (spec.standby === undefined) return { standby: undefined };
   // The standby copy stays on its member, because healing may need it there.
-  if (isUnheard(facts.getMember(status.member ?? '')) || (move !== undefined && move.phase !== 'Pending'))
+  if (
+    isMemberOffline(facts.getMember(status.member ?? '')) ||
+    (move !== undefined && move.phase !== 'Pending')
+  )
     return resting;
   if (status.imageDigest === undefined) return { standby: undefined, problem: 'it has no disk yet' };
   const chosen = chooseMember(instance, spec.standby, facts);

@@ -3,7 +3,7 @@ import { memberSettings } from '../../api/defaults.ts';
 import type { InstanceSet } from '../../api/generated/instance-set.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import type { Member } from '../../api/generated/member.ts';
-import { isUnheard } from '../../api/healing/is-unheard.ts';
+import { isMemberOffline } from '../../api/healing/is-member-offline.ts';
 import { describeUncopiedVolume } from '../../api/healing/standby.ts';
 import { shouldRun } from '../../api/instance/should-run.ts';
 import { keyOf } from '../../api/resource.ts';
@@ -12,7 +12,7 @@ import {
   predictFailure,
   type Failure,
   type FailureDeps,
-  type Fate,
+  type PredictedOutcome,
 } from './predict-failure.ts';
 
 /** The failure of one member, or of all members of one failure domain. */
@@ -57,7 +57,7 @@ export function findUnmet(
   return `${left} of the ${minReplicas} required replicas would be left${down[0] ? `; ${down[0].metadata.name}: ${why}` : ''}`;
 }
 
-function survives({ status }: Instance, fate: Fate | undefined): boolean {
+function survives({ status }: Instance, fate: PredictedOutcome | undefined): boolean {
   if (fate?.action === 'Down') return false;
   return fate?.disk !== 'Standby' || describeUncopiedVolume(status?.standby?.copy) === undefined;
 }
@@ -97,7 +97,7 @@ export async function evaluateSurvival(
 function mayAffect({ members: lost }: Loss, workloads: readonly Workload[], deps: FailureDeps): boolean {
   if (workloads.length === 0) return false;
   const members = deps.listMembers();
-  const away = new Set([...lost, ...members.filter(isUnheard).map(({ metadata }) => metadata.name)]);
+  const away = new Set([...lost, ...members.filter(isMemberOffline).map(({ metadata }) => metadata.name)]);
   return (
     workloads.some(({ instances }) => instances.some(({ status }) => lost.includes(status?.member ?? ''))) ||
     (evaluateLoss(lost, members) ?? deps.findStorageLoss(away)) !== undefined

@@ -20,12 +20,12 @@ export interface HolderDeps {
 const maxQueuedMs = 10 * 60_000;
 
 /** Whether the instance has a claim that can outlive its holder or reach a deadline. */
-export function mayLapse({ status }: Instance): boolean {
+export function mayClaimExpire({ status }: Instance): boolean {
   return (findOverwrite({ status }) ?? status?.operation ?? status?.move) !== undefined;
 }
 
 /** Returns the status without the claims whose holder is gone or whose deadline has passed. */
-export function endLapsedClaims(instance: Instance, deps: HolderDeps): InstanceStatus {
+export function endExpiredClaims(instance: Instance, deps: HolderDeps): InstanceStatus {
   const status = { ...instance.status };
   const { claim: shown, move, operation } = status;
   const isOverdue = Date.parse(shown?.deadline ?? '') < deps.nowMs();

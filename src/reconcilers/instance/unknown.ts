@@ -1,7 +1,7 @@
 import type { ConditionText } from '../../api/conditions.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import type { Member } from '../../api/generated/member.ts';
-import { isUnheard } from '../../api/healing/is-unheard.ts';
+import { isMemberOffline } from '../../api/healing/is-member-offline.ts';
 import { reportCondition } from '../../api/report-condition.ts';
 import type { Draft } from '../draft.ts';
 
@@ -10,7 +10,7 @@ export type GetMember = (name: string) => Member | undefined;
 /** Whether the instance's status still shows its last reported state although its member is offline. */
 export function looksKnown({ status }: Instance, getMember: GetMember): boolean {
   if (status?.member === undefined || status.state === 'Unknown') return false;
-  return isUnheard(getMember(status.member));
+  return isMemberOffline(getMember(status.member));
 }
 
 /** Marks only the state, `Running` and `Ready` as unknown. The other last known values, such as addresses, remain useful. */
@@ -24,7 +24,7 @@ export function reportUnknown(draft: Draft<Instance>, nowMs: number): void {
 /** Returns `Ready` for an instance whose state is Unknown, because its offline member cannot report on a spec change. */
 export function summarizeUnknown(instance: Instance, getMember: GetMember): ConditionText | undefined {
   const { member, state } = instance.status ?? {};
-  if (member === undefined || state !== 'Unknown' || !isUnheard(getMember(member))) return undefined;
+  if (member === undefined || state !== 'Unknown' || !isMemberOffline(getMember(member))) return undefined;
   return describeUnknown(instance);
 }
 

@@ -7,7 +7,7 @@ import { hasExited } from '../../api/instance/should-run.ts';
 import { readyCondition, servingCondition } from '../../api/report-condition.ts';
 import { isDeleting } from '../finalizers.ts';
 import { blocked, type Outcome } from '../step.ts';
-import { isAvailable, isMeantToServe } from './replica-state.ts';
+import { isAvailable, shouldServe } from './replica-state.ts';
 import { timedRecheckMs, waiting, type Situation } from './rollout-step.ts';
 
 type Moment = Pick<Situation, 'nowMs' | 'set' | 'settings'>;
@@ -49,7 +49,7 @@ export function listClaimed(replicas: Iterable<Instance>): readonly Instance[] {
 /** Returns the outcome for waiting on the busy replicas, or undefined if there are none. */
 export function waitFor(moment: Moment, busy: readonly Instance[]): Outcome | undefined {
   // A stopped replica needs a user's action, so it is reported only once the others are done.
-  const replica = busy.find(isMeantToServe) ?? busy[0];
+  const replica = busy.find(shouldServe) ?? busy[0];
   if (replica === undefined) return undefined;
   const { metadata, status } = replica;
   const { name } = metadata;
@@ -59,7 +59,7 @@ export function waitFor(moment: Moment, busy: readonly Instance[]): Outcome | un
     return waiting('Waiting', `${name}: ${describeClaim(claim)}`);
   if (isAvailable(moment.set, replica))
     return waiting('Waiting', `${name} has not been ready for minReadySeconds yet`, timedRecheckMs);
-  if (!isMeantToServe(replica) && (isTrue(status, readyCondition) || hasExited(replica))) {
+  if (!shouldServe(replica) && (isTrue(status, readyCondition) || hasExited(replica))) {
     const state = hasExited(replica) ? 'has exited' : 'is stopped or frozen';
     return blocked(
       'ReplicaStopped',

@@ -13,7 +13,7 @@ import { restartedAnnotation } from '../../api/instance/set-marks.ts';
 import { hasRolloutFailed, rolloutSettings } from '../../api/instance/rollout.ts';
 import { updateReplica } from '../../api/instance/update-replica.ts';
 import { isDeleting } from '../finalizers.ts';
-import { isMeantToServe, withAnnotations } from './replica-state.ts';
+import { shouldServe, withAnnotations } from './replica-state.ts';
 
 export interface ReplicaChange {
   readonly before: Instance;
@@ -59,7 +59,7 @@ export function planReplicas(set: InstanceSet, owned: readonly Instance[]): Repl
   const update = isInPlace ? outdated.map((before) => ({ before, after: updateReplica(set, before) })) : [];
   const replaced = new Set(replace.map(({ before }) => before));
   const restart = kept.filter(
-    (one) => !paused && !replaced.has(one) && isRestartDue(restartedAt, one) && isMeantToServe(one),
+    (one) => !paused && !replaced.has(one) && isRestartDue(restartedAt, one) && shouldServe(one),
   );
   return {
     create: missing.map((name) => buildReplica(source, name)),

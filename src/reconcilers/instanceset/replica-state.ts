@@ -12,17 +12,17 @@ import { cannotMoveReason } from '../../api/placement/move.ts';
 import { readyCondition } from '../../api/report-condition.ts';
 
 /** Whether the replica is neither stopped, exited nor frozen. */
-export function isMeantToServe(replica: Instance): boolean {
+export function shouldServe(replica: Instance): boolean {
   return shouldRun(replica) && !wantsFrozen(replica.spec);
 }
 
 /** Whether the replica is stopped or frozen on request, rather than by an exit. */
 export function isStopped(replica: Instance): boolean {
-  return !isMeantToServe(replica) && !hasExited(replica);
+  return !shouldServe(replica) && !hasExited(replica);
 }
 
 export function isServing(replica: Instance): boolean {
-  return keepsServing(replica) && isMeantToServe(replica);
+  return keepsServing(replica) && shouldServe(replica);
 }
 
 /** Whether the replica is serving, or is stopped because its template requests that. */
@@ -35,7 +35,7 @@ export function isAvailable({ spec: { template } }: InstanceSet, replica: Instan
 export function needsRestart(replica: Instance): boolean {
   const prepared = findCondition(replica.status, 'Prepared');
   const isCurrent = prepared?.observedGeneration === replica.metadata.generation;
-  return isCurrent && prepared?.reason === 'RestartNeeded' && isMeantToServe(replica);
+  return isCurrent && prepared?.reason === 'RestartNeeded' && shouldServe(replica);
 }
 
 /** Returns why the replica is not ready on its current spec. `Ready` alone stays true while it runs with its former spec. */

@@ -8,7 +8,7 @@ import { sha256Hex } from '../../base/sha256-hex.ts';
 import { blocked, settled } from '../step.ts';
 import { chooseNext, isProven, listNames, waitFor, listClaimed } from './pace.ts';
 import { isRestartDue } from './plan-replicas.ts';
-import { isMeantToServe, needsRestart, withAnnotations } from './replica-state.ts';
+import { shouldServe, needsRestart, withAnnotations } from './replica-state.ts';
 import { waiting, type RolloutStep, type Situation, type Write } from './rollout-step.ts';
 
 /** A failed restart is retried when its Operation expires. */
@@ -54,8 +54,7 @@ export function planRestarts(situation: Situation): RolloutStep {
   // A stopped replica is marked as restarted too. Otherwise it would be restarted after its next start.
   const done = kept.filter(
     (one) =>
-      isRestartDue(set.spec.restartedAt, one) &&
-      (!isMeantToServe(one) || find(one)?.status?.applied === true),
+      isRestartDue(set.spec.restartedAt, one) && (!shouldServe(one) || find(one)?.status?.applied === true),
   );
   const busy = kept.filter((one) => underway.has(one) || (!candidates.has(one) && !isProven(situation, one)));
   const next = chooseNext(situation, [...candidates], busy.length);

@@ -151,7 +151,7 @@ function followRevert(situation: Situation, rollout: Rollout, { replica, record 
   });
   if (isChangedBy(markRestoring(rollout), replica)) {
     const activity = `restoring the disks of ${record.name}`;
-const object = buildRestore(situation, rollout, record);
+    const object = buildRestore(situation, rollout, record);
     const found = situation.getOperation(object.metadata.name);
     if (found === undefined) return wait(activity, true, { verb: 'create', object });
     const { outcome } = found.status ?? {};

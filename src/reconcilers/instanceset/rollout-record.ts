@@ -46,7 +46,7 @@ export function recordReplica(set: InstanceSet, replica: Instance): ReplicaRecor
   const { name, uid = '' } = replica.metadata;
   const hash = readTemplateHash(replica) ?? '';
   const base = readTemplateSpec(set, hash, name);
-const own = withoutHistory(replica.spec);
+  const own = withoutHistory(replica.spec);
   const fields = Object.keys({ ...base, ...own }) as (keyof InstanceSpec)[]; // the keys of two specs
   const overrides = fields
     .filter((key) => !isDeepStrictEqual(base[key], own[key]))

@@ -31,7 +31,7 @@ export function planLeave(
   const tie =
     findTie(instance, mode, deps.devicesOf(instance)) ??
     (claim !== undefined && isFinalClaim(claim) ? describeClaim(claim) : undefined) ??
-    findGivenUp(instance, attemptsToLeave(instance));
+    findGiveUpReason(instance, attemptsToLeave(instance));
   if (tie !== undefined) return hold(instance, name, chooseHold(instance, mode), tie);
   if (!isOnline(member)) {
     const stage = isParked(instance) ? 'done' : 'waiting';
@@ -88,7 +88,7 @@ function attemptsToLeave({ status }: Instance): number {
   return status?.evacuation?.from === status?.member ? attemptsMax : 2 * attemptsMax;
 }
 
-export function findGivenUp(instance: Instance, max = attemptsMax): string | undefined {
+export function findGiveUpReason(instance: Instance, max = attemptsMax): string | undefined {
   if (isHandedOver(instance.status?.move)) return 'it has not started since its last move';
   const { attempts = 0 } = readStay(instance);
   return attempts < max

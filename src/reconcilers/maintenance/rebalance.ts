@@ -161,7 +161,7 @@ function canMove(
   { devicesOf, listShared, modeOf, movesLive, startBlockerOf }: RebalanceDeps,
 ): boolean {
   const mode = modeOf(instance);
-const devices = devicesOf(instance);
+  const devices = devicesOf(instance);
   if ((findTie(instance, mode, devices) ?? startBlockerOf(instance)) !== undefined) return false;
   if (mode === 'migrate' || !movesLive(instance)) return true;
   const shared = listShared(instance);

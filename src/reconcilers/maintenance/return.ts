@@ -7,7 +7,7 @@ import { isHandedOver } from '../../api/placement/move.ts';
 import { isRequested } from '../instance/desired-member.ts';
 import { isOnline, unavailability } from '../member/availability.ts';
 import { isStopMode } from './find-tie.ts';
-import { beginMove, findGivenUp, mustKeepOff, waitForTurn } from './leave.ts';
+import { beginMove, findGiveUpReason, mustKeepOff, waitForTurn } from './leave.ts';
 import type { Entry, MaintenanceDeps, Turn } from './plan.ts';
 
 /** Plans the return of an evacuated instance to its restored member. */
@@ -19,7 +19,7 @@ export function planReturn(
 ): Entry {
   const { name } = home.metadata;
   const stay = (message: string): Entry => ({ instance, action: 'Stay', stage: 'done', message });
-  const blocker = findGivenUp(instance) ?? findReturnBlocker(instance, home, deps);
+  const blocker = findGiveUpReason(instance) ?? findReturnBlocker(instance, home, deps);
   if (blocker !== undefined) return stay(blocker);
   if (isFull) return { ...waitForTurn(instance), to: name };
   // As in an evacuation, peers of its placement group that are still elsewhere do not block the move, because they follow.

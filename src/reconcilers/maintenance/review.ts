@@ -6,7 +6,7 @@ import type { MaintenanceReview, MaintenanceReviewStatus } from '../../api/gener
 import type { Member } from '../../api/generated/member.ts';
 import { isHandedOver } from '../../api/placement/move.ts';
 import { readyCondition } from '../../api/report-condition.ts';
-import { keyOf, keyBeside } from '../../api/resource.ts';
+import { keyOf, keyInNamespaceOf } from '../../api/resource.ts';
 import { withoutTenantText } from '../../api/tenant-text.ts';
 import type { Draft } from '../draft.ts';
 import { isDeleting } from '../finalizers.ts';
@@ -133,7 +133,7 @@ function reviewFailure(loss: Loss, deps: ReviewDeps): Plan {
   const isLeftEmpty = (forward: NetworkForward): boolean =>
     (forward.status?.targets ?? []).length > 0 &&
     forward.status?.targets?.every(
-      ({ instance }) => fates.get(keyBeside(forward, instance))?.action === 'Down',
+      ({ instance }) => fates.get(keyInNamespaceOf(forward, instance))?.action === 'Down',
     ) === true;
   const unmet = deps
     .listWorkloads()

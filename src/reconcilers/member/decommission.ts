@@ -1,5 +1,5 @@
 import type { Member } from '../../api/generated/member.ts';
-import { isGivenUp } from '../../api/healing/is-given-up.ts';
+import { isForceRemoved } from '../../api/healing/is-given-up.ts';
 import type { Draft } from '../draft.ts';
 import { blocked, settled, type Step } from '../step.ts';
 import { isOnline } from './availability.ts';
@@ -19,7 +19,7 @@ export const decommission: Step<Draft<Member>, DecommissionDeps> = {
   async run(draft, deps, signal) {
     const { metadata, spec, status } = draft;
     if (spec.evacuation?.remove !== true) return settled;
-    const isForced = isGivenUp(metadata);
+    const isForced = isForceRemoved(metadata);
     if (!isForced && isOnline(draft) && status.state !== 'Evacuated') return settled;
     const { name } = metadata;
     const refusal = evaluateVotes(name, deps) ?? (isForced ? undefined : findDrainObstacle(name, deps));

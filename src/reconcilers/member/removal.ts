@@ -1,4 +1,4 @@
-import { isGivenUp } from '../../api/healing/is-given-up.ts';
+import { isForceRemoved } from '../../api/healing/is-given-up.ts';
 import { compromisedAnnotation, memberFinalizer } from '../../api/names.ts';
 import type { CephDisk } from '../../api/generated/ceph-disk.ts';
 import type { Member } from '../../api/generated/member.ts';
@@ -37,7 +37,7 @@ export interface RemovalFacts {
 export interface RemovalDeps extends RemovalFacts {
   /** Revokes the tokens with which its host could rejoin. */
   readonly revokeJoinTokens: (member: string, signal: AbortSignal) => Promise<void>;
-  readonly removeFromDatabase: (member: string, manner: RemovalManner, signal: AbortSignal) => Promise<void>;
+  readonly removeFromDatabase: (member: string, manner: RemovalOptions, signal: AbortSignal) => Promise<void>;
   readonly cephDisksOn: (member: string) => readonly CephDisk[];
   /** Returns why the other members cannot hold its Ceph data. */
   readonly findCephLack: (member: string) => string | undefined;
@@ -49,7 +49,7 @@ export interface RemovalDeps extends RemovalFacts {
   readonly deleteInstance: (key: string, signal: AbortSignal) => Promise<void>;
 }
 
-export interface RemovalManner {
+export interface RemovalOptions {
   /** Whether the removal is forced, which abandons the data that only this member has. */
   readonly isForced: boolean;
   /** Whether the member is marked as compromised: an attacker may have its disk. */
@@ -82,7 +82,7 @@ export const removal: Step<Draft<Member>, RemovalDeps> = {
 async function letGo({ metadata }: Member, deps: RemovalDeps, signal: AbortSignal): Promise<Outcome> {
   const { name, annotations } = metadata;
   const isCompromised = annotations?.[compromisedAnnotation] === 'true';
-  const isForced = isGivenUp(metadata);
+  const isForced = isForceRemoved(metadata);
   // Checked first, so that a refused removal has deleted nothing.
   const refusal = evaluateVotes(name, deps) ?? (isForced ? undefined : findDrainObstacle(name, deps));
   if (refusal !== undefined) return refusal;

@@ -2,7 +2,7 @@ import { describeClaim, findClaim, isFinalClaim, isMoveClaim } from '../../api/i
 import { isParked } from '../../api/placement/evacuation.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import type { Member } from '../../api/generated/member.ts';
-import { isUnheard } from '../../api/healing/is-unheard.ts';
+import { isMemberOffline } from '../../api/healing/is-member-offline.ts';
 import { isOtherName } from '../../api/placement/is-renamed-from.ts';
 import type { Draft } from '../draft.ts';
 import { isDeleting } from '../finalizers.ts';
@@ -53,7 +53,8 @@ export function findTarget(draft: Draft<Instance>, deps: MoveDeps): Obstacle | s
 
 export function findObstacle(draft: Draft<Instance>, to: string, deps: MoveDeps): Obstacle | undefined {
   const { member = '', imageDigest, state } = draft.status;
-  if (isUnheard(deps.getMember(member))) return { kind: 'outage', message: `member ${member} is offline` };
+  if (isMemberOffline(deps.getMember(member)))
+    return { kind: 'outage', message: `member ${member} is offline` };
   if (deps.getMember(member) === undefined)
     return { kind: 'unavailable', message: `member ${member} is gone` };
   const claimed = findClaimObstacle(draft, deps);
@@ -113,7 +114,7 @@ export function findTargetObstacle(
 
 /** Whether the member is evacuated or being removed. Other causes, such as the quarantine after a healing, are temporary. */
 function isTakenOut(member: Member): boolean {
-  return !isUnheard(member) && (isDeleting(member.metadata) || member.spec.evacuated === true);
+  return !isMemberOffline(member) && (isDeleting(member.metadata) || member.spec.evacuated === true);
 }
 
 /** Whether an evacuation is waiting for the instance to leave or to stop. */

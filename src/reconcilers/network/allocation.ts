@@ -28,7 +28,7 @@ export function allocateSubnets(draft: Draft<Network>, deps: AllocationDeps): Ou
   const others = deps
     .listNetworks()
     .flatMap((one) => (one.metadata.name === metadata.name ? [] : claimsOf(one)));
-  giveUpLost(draft, others, deps);
+  abandonLostStorage(draft, others, deps);
   const ipv4 = chooseIpv4(draft, others, deps);
   const ipv6 = chooseIpv6(draft);
   if (ipv4 === undefined) return exhausted;
@@ -47,7 +47,11 @@ export function allocateSubnets(draft: Draft<Network>, deps: AllocationDeps): Ou
  * Releases a subnet that another network has won. Two networks can get the same subnet if both are reconciled before
  * either write is seen.
  */
-function giveUpLost(draft: Draft<Network>, others: readonly SubnetClaim[], deps: AllocationDeps): void {
+function abandonLostStorage(
+  draft: Draft<Network>,
+  others: readonly SubnetClaim[],
+  deps: AllocationDeps,
+): void {
   for (const field of ['ipv4Address', 'ipv6Address'] as const) {
     const subnet = draft.status[field];
     if (subnet === undefined) continue;

@@ -32,9 +32,9 @@ export function readWebhook(
 ): Webhook | string {
   if (secret === undefined) return `Secret "${secretName}" does not exist in ${systemNamespace}`;
   const read = (key: string): string | undefined => decodeSecretText(secret.data?.[key]).trim() || undefined;
-  const key = (read('signingKey')) ?? '';
-const hidden = read('url');
-const authorization = read('authorization');
+  const key = read('signingKey') ?? '';
+  const hidden = read('url');
+  const authorization = read('authorization');
   const signingKey = decodeKey(key);
   if (signingKey === undefined)
     return `the key signingKey of Secret "${secretName}" must be base64 after ${keyPrefix}`;

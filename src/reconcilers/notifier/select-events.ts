@@ -56,7 +56,7 @@ export function selectEvents(
  */
 export function findSentVersion(notifier: Notifier): number {
   const own = versionOf(notifier);
-const sent = Number(notifier.status?.sentVersion);
+  const sent = Number(notifier.status?.sentVersion);
   return sent <= own ? sent : own;
 }
 

@@ -11,7 +11,7 @@ import { readBytes, toMebibytes, type Demand } from '../../api/placement/demand.
 import { isOnOrBoundFor } from '../../api/placement/move.ts';
 import { nameInPool } from '../../api/storage/name-in-pool.ts';
 import type { PartsOf } from './fitness.ts';
-import type { Filter } from './sieve.ts';
+import type { Filter } from './filter-hosts.ts';
 
 /** Compares reservations, never current usage, with a member's capacity, so that the result stays valid. */
 export function buildCapacityFilter(

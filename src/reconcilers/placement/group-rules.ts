@@ -2,7 +2,7 @@ import type { PlacementGroup } from '../../api/generated/placement-group.ts';
 import { defaultNamespace } from '../../api/names.ts';
 import { hostnameLabel, zoneLabel } from '../../api/label-selector.ts';
 import type { Host, Ledger } from './ledger.ts';
-import type { Rules, Score } from './sieve.ts';
+import type { Rules, Score } from './filter-hosts.ts';
 
 /**
  * Implements LXD's four combinations of policy and rigor, by member or failure domain. Instances on `abandoned` are leaving

@@ -2,7 +2,7 @@ import type { Instance, InstancePlacement } from '../../api/generated/instance.t
 import { traitsOf, type Traits } from './cohorts.ts';
 import { labelOf, selects, type AffinityTerm } from '../../api/label-selector.ts';
 import type { Host, Ledger } from './ledger.ts';
-import type { Filter, Rules, Score } from './sieve.ts';
+import type { Filter, Rules, Score } from './filter-hosts.ts';
 
 /** A term without a weight is required. */
 interface Term {
@@ -137,7 +137,7 @@ function spread(
   const fewest = eligible.reduce((min, host) => Math.min(min, cost(host)), Infinity);
   const max = fewest + maxSkew - Number(selects(labelSelector, own.labels));
   const unlabelled = `has no label ${topologyKey}`;
-const skewed = `would raise the skew over ${topologyKey} above ${maxSkew}`;
+  const skewed = `would raise the skew over ${topologyKey} above ${maxSkew}`;
   const filter: Filter = (host) => {
     const count = cost(host);
     if (count === Infinity) return unlabelled;

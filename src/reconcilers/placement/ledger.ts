@@ -43,7 +43,7 @@ interface Residents {
   readonly keys: Set<string>;
 }
 
-export interface Booking extends Claim {
+export interface CapacityReservation extends Claim {
   readonly traits: Traits;
 }
 
@@ -62,7 +62,7 @@ export class Ledger {
   readonly reservations = new Reservations();
   readonly #hosts = new Map<string, Host & Load>();
   readonly #residents = new Map<string, Residents>();
-  readonly #bookings = new Map<string, Booking>();
+  readonly #bookings = new Map<string, CapacityReservation>();
   #sorted: readonly Host[] | undefined;
   #strays: ReadonlyMap<string, readonly (MemberStatusStray & { readonly member: string })[]> | undefined;
   #unreported: readonly string[] | undefined;
@@ -132,7 +132,7 @@ export class Ledger {
     this.#unreported = undefined;
   }
 
-  book(key: string, booking: Booking | undefined): void {
+  book(key: string, booking: CapacityReservation | undefined): void {
     const before = this.#bookings.get(key);
     if (before !== undefined) this.#count(key, before, -1);
     if (booking === undefined) this.#bookings.delete(key);
@@ -170,7 +170,7 @@ export class Ledger {
     });
   }
 
-  #count(key: string, booking: Booking, change: -1 | 1): void {
+  #count(key: string, booking: CapacityReservation, change: -1 | 1): void {
     this.reservations.count(booking, change);
     for (const name of listClaimed(booking)) {
       const residents = this.#residents.get(name) ?? { count: 0, keys: new Set() };

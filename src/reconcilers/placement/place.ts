@@ -24,9 +24,9 @@ import {
   type Filter,
   type Rules,
   type Score,
-  type Sifted,
+  type FilteredHosts,
   type Verdict,
-} from './sieve.ts';
+} from './filter-hosts.ts';
 
 export interface PlacementRequest {
   /** Any reason but `new` requires a different member from the current one, whatever the spec names. */
@@ -55,7 +55,7 @@ export interface Situation {
   readonly program: Program;
   readonly partsOf: PartsOf;
   /** Filters all members by `unfitness`. */
-  readonly findFit: (need: Need) => Sifted;
+  readonly findFit: (need: Need) => FilteredHosts;
   readonly need: Need;
   readonly demand: Demand;
   /** Whether its root disk's pool is shared by all members. */

@@ -9,7 +9,7 @@ import type {
   ProgramInput,
 } from '../../api/placement/placement-program.ts';
 import type { Host } from './ledger.ts';
-import type { Filter, Rules, Score } from './sieve.ts';
+import type { Filter, Rules, Score } from './filter-hosts.ts';
 
 export type Program = (instance: Instance, demand: Demand, reason: PlacementReason) => Rules;
 

@@ -3,7 +3,7 @@ import type { ReadyDeps } from '../created-on-members.ts';
 import { enumerate } from '../in-use.ts';
 import { settled, settledFalse, type Step } from '../step.ts';
 
-interface Parted {
+interface WithMemberParts {
   readonly status: { readonly members?: readonly StoragePoolStatusMember[] | undefined };
 }
 
@@ -11,7 +11,7 @@ interface Parted {
  * Reports the pool's health. The step always settles, because a pool with a warning is still used. The members record
  * the Events.
  */
-export const healthy: Step<Parted, ReadyDeps> = {
+export const healthy: Step<WithMemberParts, ReadyDeps> = {
   condition: 'Healthy',
   isBookkeeping: true,
   run({ status: { members = [] } }, { listOnlineMembers }) {

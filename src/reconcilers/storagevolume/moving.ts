@@ -2,7 +2,7 @@ import { lacksFeature, describeMissingFeature } from '../../api/cluster/features
 import type { Member } from '../../api/generated/member.ts';
 import type { StoragePool } from '../../api/generated/storage-pool.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
-import { isUnheard } from '../../api/healing/is-unheard.ts';
+import { isMemberOffline } from '../../api/healing/is-member-offline.ts';
 import { isCreatedOn } from '../../api/is-created-on.ts';
 import { cannotMoveReason } from '../../api/placement/move.ts';
 import type { Draft } from '../draft.ts';
@@ -81,7 +81,7 @@ function findObstacle(
   if (status.path === undefined) return 'it has not been created yet';
   if (lacksFeature(deps, 'volumeMoves')) return `that ${describeMissingFeature(deps, 'volumeMoves')}`;
   const source = deps.getMember(from);
-  if (source === undefined || isUnheard(source)) return `member ${from} is offline`;
+  if (source === undefined || isMemberOffline(source)) return `member ${from} is offline`;
   return findTargetObstacle(to, spec.pool, deps);
 }
 

@@ -40,7 +40,7 @@ export function mapUsers({ instances, getProfile }: Origin): ReadonlyMap<string,
 /**
  * Returns the volumes that go with an instance. A replicator creates a separate Transfer for one that several instances use.
  */
-export function listVolumesAlong({ of, withoutVolumes }: TransferSpec, origin: Origin): readonly string[] {
+export function listIncludedVolumes({ of, withoutVolumes }: TransferSpec, origin: Origin): readonly string[] {
   const leftOut = new Set(withoutVolumes);
   if (of.kind !== 'Instance') return [];
   return [...mapUsers(origin)]

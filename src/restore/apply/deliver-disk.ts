@@ -6,7 +6,7 @@ import { formatTimestamp } from '../../api/formats/timestamp.ts';
 import type { BackupRestoreStatusItem as Progress } from '../../api/generated/backup-restore.ts';
 import type { Image } from '../../api/generated/image.ts';
 import { images, members } from '../../api/generated/resources.ts';
-import { isUnheard } from '../../api/healing/is-unheard.ts';
+import { isMemberOffline } from '../../api/healing/is-member-offline.ts';
 import { importerOf } from '../../api/image/image-source.ts';
 import { systemClock } from '../../base/clock.ts';
 import { isReady, read, waitFor, waitUntil, type Client } from '../client.ts';
@@ -89,7 +89,7 @@ export function awaitUpload(own: Client, image: Image, name: string, track: Trac
     if (isReady(seen)) return true;
     const member = importerOf(seen) ?? '';
     // The status of a member that has died still shows it as fetching.
-    const isDown = member !== '' && isUnheard(await read(own, members, member));
+    const isDown = member !== '' && isMemberOffline(await read(own, members, member));
     const isUploading = seen.status?.members?.some(({ state }) => state === 'Fetching') === true;
     const message = `${isUploading ? 'uploading' : 'waiting for an upload'} to ${member || 'a member'}`;
     const next = {

@@ -41,7 +41,7 @@ export async function overwriteDisks(job: Job, source: Source, plan: RestorePlan
   if (staged.length === 0) return;
   const entries = disks.map((disk): Entry => {
     const of = referToTarget(disk.object);
-const { existing } = disk;
+    const { existing } = disk;
     if (existing === undefined) return of;
     const running = isInstance(existing) ? wantsRunning(existing.spec) : undefined;
     return {

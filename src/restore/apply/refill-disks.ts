@@ -12,7 +12,7 @@ import { systemNamespace } from '../../api/names.ts';
 import type { ObjectName } from '../../api/resource.ts';
 import { systemClock } from '../../base/clock.ts';
 import { describeError } from '../../base/describe-error.ts';
-import { oneAtATime } from '../../base/turns.ts';
+import { oneAtATime } from '../../base/keyed-mutex.ts';
 import { retryDuringElection } from '../../runtime/retry-during-election.ts';
 import { retryOnConflict } from '../../runtime/retry-on-conflict.ts';
 import { listAll, read, waitFor } from '../client.ts';
@@ -40,14 +40,14 @@ const maxMessageLength = 400;
 export async function refillDisks(job: Job): Promise<string> {
   const { items = [] } = job.restore.spec;
   const entries = [...(job.restore.status?.items ?? [])];
-  const inTurn = oneAtATime();
+  const withVolumeLock = oneAtATime();
   const save = async (index: number, entry: Entry): Promise<void> => {
     const next = { ...entry, message: entry.message?.slice(0, maxMessageLength) };
     if (isDeepStrictEqual(entries[index], next)) return;
     entries[index] = next;
     const message = `${items[index]?.name ?? ''}: ${next.message ?? next.state}`;
     // This write is not cancellable, because an undo finds the disks that were offered through these entries.
-    await inTurn(() => job.report(message, describeItems(job, entries), job.own.lasting));
+    await withVolumeLock(() => job.report(message, describeItems(job, entries), job.own.lasting));
   };
   const client = { isGone: false };
   const active = new Set<Promise<void>>();

@@ -5,7 +5,7 @@ import type { Instance, InstanceStatusSwap } from '../../api/generated/instance.
 import { members, snapshots, trashItems } from '../../api/generated/resources.ts';
 import type { Snapshot } from '../../api/generated/snapshot.ts';
 import type { TrashItem } from '../../api/generated/trash-item.ts';
-import { isUnheard } from '../../api/healing/is-unheard.ts';
+import { isMemberOffline } from '../../api/healing/is-member-offline.ts';
 import { referToTarget } from '../../api/operation.ts';
 import { nextDiskID, readDiskID } from '../../api/storage/disk-requests.ts';
 import { findSource } from '../../api/storage/snapshot-source.ts';
@@ -163,7 +163,7 @@ async function awaitFormerItem(
 ): Promise<TrashItem | undefined> {
   const { from, id } = status?.swap ?? {};
   const holder = from === undefined ? undefined : await read(job.own, members, from);
-  if (holder === undefined || isUnheard(holder)) return undefined;
+  if (holder === undefined || isMemberOffline(holder)) return undefined;
   let found: TrashItem | undefined;
   await poll(job.own, formerItemMs, async () => {
     found = (await listPresent(job, trashItems)).find(

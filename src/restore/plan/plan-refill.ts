@@ -6,7 +6,7 @@ import type { BackupRestore, BackupRestoreSpec } from '../../api/generated/backu
 import type { Member } from '../../api/generated/member.ts';
 import { members, storagePools } from '../../api/generated/resources.ts';
 import type { StoragePool } from '../../api/generated/storage-pool.ts';
-import { isUnheard } from '../../api/healing/is-unheard.ts';
+import { isMemberOffline } from '../../api/healing/is-member-offline.ts';
 import { isSharedDriver } from '../../api/storage/is-shared-driver.ts';
 import { findObject } from '../kinds.ts';
 import { isInstance, type Facts, type Subject } from './restore-plan.ts';
@@ -54,7 +54,7 @@ function isKnown(member: string, facts: RefillFacts): boolean {
 /** A member that has not joined since the cluster was restored has no ID. */
 function isLost(all: readonly Member[], name: string): boolean {
   const member = findObject(all, members, name);
-  return member?.status?.id === undefined || isUnheard(member);
+  return member?.status?.id === undefined || isMemberOffline(member);
 }
 
 /** Unlike `isOnline`, this includes an evacuated member. */

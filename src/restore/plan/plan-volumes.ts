@@ -115,7 +115,7 @@ export class VolumePlanner {
   #add(original: StorageVolume, name: string, wanted: string | undefined): void {
     const facts = this.#facts;
     const item = findItem(facts, original);
-const existing = this.#find(name);
+    const existing = this.#find(name);
     if (item === undefined && original.status?.path !== undefined)
       throw new Error(
         `the backup lacks the content of volume ${original.metadata.name}; choose another backup with --id, or create the volume and pass --keep-volumes`,

@@ -99,7 +99,7 @@ async function receiveArchive(job: Job, order: ImportOrder, upload: Upload): Pro
   if (plan === undefined) throw new Error(`it is not a complete export: ${indexEntry} is missing`);
   verifyDisks(plan, staged);
   const main = staged.get(diskEntry);
-const described = describeDisk(plan, diskEntry);
+  const described = describeDisk(plan, diskEntry);
   if (main !== undefined && described.type === 'virtual-machine' && main.spec.type === undefined) {
     // The type of an Image is immutable, and was unknown before the index. A second Image shares the stored content.
     staged.set(diskEntry, await stageDisk(job, described, importerOf(main), () => Promise.resolve()));
@@ -132,7 +132,7 @@ function describeDisk({ index, member }: ImportPlan, entry: string) {
 function verifyDisks(plan: ImportPlan, staged: Received['staged']): void {
   for (const entry of new Set([...listDisks(plan.index).keys(), ...staged.keys()])) {
     const found = staged.get(entry)?.status?.digest;
-const { digest } = describeDisk(plan, entry);
+    const { digest } = describeDisk(plan, entry);
     if (found === undefined) throw new Error(`it is not a complete export: ${showName(entry)} is missing`);
     if (found !== digest) throw wrongDigest(entry, `is ${found}, expected ${digest}`);
   }

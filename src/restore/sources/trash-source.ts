@@ -101,7 +101,7 @@ async function measure(
 ): Promise<Pick<Item, 'digest' | 'metadataBytes' | 'sizeBytes'>> {
   const hash = createHash('sha256');
   let sizeBytes = 0;
-let reportAtBytes = 0;
+  let reportAtBytes = 0;
   for await (const chunk of response as AsyncIterable<Buffer>) {
     if (sizeBytes >= reportAtBytes) {
       await job.report(`reading its disk: ${humanizeBytes(sizeBytes)} so far`);

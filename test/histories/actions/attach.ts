@@ -6,7 +6,7 @@ export const attach = defineAction({
   weight: 2,
   choose(random, model) {
     const volume = pickAny(random, model.volumes.keys());
-const instance = pickAny(random, model.instances);
+    const instance = pickAny(random, model.instances);
     if (volume === undefined || instance === undefined) return undefined;
     const user = model.volumes.get(volume);
     // Now and then, a volume gets a second user.

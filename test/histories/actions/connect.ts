@@ -16,7 +16,7 @@ export const connect = defineAction({
     });
     for (const instance of observer.list(instances)) {
       const atMs = performance.now();
-const isReached = await world.isExposed(instance);
+      const isReached = await world.isExposed(instance);
       if (isReached !== undefined)
         probes.push({ atMs, kind: 'guarded port', name: instance.metadata.name, isReached });
     }

@@ -21,7 +21,7 @@ export const deleteNamespace = defineAction({
   async perform({ name, isShared, hasVolume, isDeletedFirst, afterMs }, run) {
     const { observer, recording, world } = run;
     const image = observer.get(images, 'busybox');
-const imports = path.join(world.directory, 'n1', 'import');
+    const imports = path.join(world.directory, 'n1', 'import');
     if (image === undefined || !existsSync(imports)) return;
     cpSync(path.join(imports, 'default'), path.join(imports, name), { recursive: true });
     const pool = isShared ? world.sharedPool : 'local';

@@ -6,7 +6,7 @@ export const rename = defineAction({
   weight: 3,
   choose(random, model) {
     const instance = model.pickInstance(random, [...model.instances])?.instance;
-const to = model.pickFreeName(random);
+    const to = model.pickFreeName(random);
     if (instance === undefined || to === undefined) return undefined;
     model.instances.delete(instance);
     model.instances.add((model.focus = to));

@@ -54,11 +54,11 @@ export const restoreBackup = defineAction({
       const [uid] = created;
       // disruptions.md, round trips: it keeps its labels, and inherits from its profiles what it did before.
       const restored = later.find((one) => one !== undefined);
-const describe = (one: Instance | undefined): string =>
-          `${one?.metadata.labels?.['app']} ${Object.keys(one?.spec.devices ?? {})
-            .filter((name) => name !== 'granted')
-            .toSorted()
-            .join()}`;
+      const describe = (one: Instance | undefined): string =>
+        `${one?.metadata.labels?.['app']} ${Object.keys(one?.spec.devices ?? {})
+          .filter((name) => name !== 'granted')
+          .toSorted()
+          .join()}`;
       if (
         command.outcome === 'succeeded' &&
         later[0] === undefined &&

@@ -99,7 +99,7 @@ function checkTrash(recording: Recording): readonly Violation[] {
   if (remaining === undefined) return [];
   const sinceMs = Math.max(0, ...[...disasters, ...purges].map(({ endMs }) => endMs));
   const diskOf = identifyDisks(observer);
-const healings = excuseHealings(recording);
+  const healings = excuseHealings(recording);
   const missing = accesses.flatMap(({ uid, written: id, startMs, endMs }) => {
     const own = healings.filter((one) => diskOf(one.uid) === diskOf(uid));
     const isLost =

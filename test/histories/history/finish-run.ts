@@ -42,7 +42,7 @@ export async function finishRun(run: Run, steps: Promise<unknown>): Promise<void
 /** Reads the disks in their pools too, because no guest reads a volume that it has not mounted. */
 function readInPools({ world, observer, recording }: Run): void {
   const entries = listPoolEntries(world);
-const nowMs = performance.now();
+  const nowMs = performance.now();
   for (const { kind, metadata, status } of [
     ...observer.list(kinds.instances),
     ...observer.list(kinds.storageVolumes),
@@ -88,7 +88,7 @@ async function converge(run: Run, isRepaired: boolean): Promise<boolean> {
   for (;;) {
     await sleep(1_000);
     const nowMs = performance.now();
-const { lastWrite } = observer;
+    const { lastWrite } = observer;
     const isQuiet = nowMs - Math.max(startMs, lastWrite.atMs) >= quietMs;
     const isLate = nowMs - startMs > convergeMs;
     if (!isQuiet && !isLate) continue;

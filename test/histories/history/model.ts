@@ -46,7 +46,7 @@ export class Model {
 
   pickOutage(random: Random): { readonly member: string; readonly seconds: number } | undefined {
     const member = random.pick(members);
-const seconds = pickSeconds(random);
+    const seconds = pickSeconds(random);
     return this.mayBeDown(random, seconds, member) ? { member, seconds } : undefined;
   }
 

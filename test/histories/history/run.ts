@@ -154,7 +154,7 @@ export class Run {
   async #access(mount: Mount, record: string | undefined): Promise<void> {
     const { kind, metadata } = mount.volume ?? mount.instance;
     const startMs = performance.now();
-const uid = metadata.uid ?? '';
+    const uid = metadata.uid ?? '';
     const written = record && `${record}-${uid.slice(0, 4)}`;
     const text = await this.world.append(mount, written === undefined ? '' : `${written}\n`);
     if (text === undefined) return;

@@ -11,7 +11,7 @@ import { build, ports } from '../scene.ts';
 export async function provideListeningImage({ dataDirectory, name }: LabMember): Promise<object> {
   await using work = await mkdtempDisposable(path.join(tmpdir(), 'muster-image-'));
   const rootfs = path.join(work.path, 'rootfs');
-const file = 'listening.tar';
+  const file = 'listening.tar';
   await fillRootfs(rootfs);
   for (const port of Object.values(ports))
     await appendFile(path.join(rootfs, 'etc', 'inittab'), `::respawn:/bin/httpd -f -p ${port} -h /mnt\n`);

@@ -13,7 +13,7 @@ import type { TestRepository } from '../../support/servers/git-server.ts';
 import { observed, Observer } from '../record/observer.ts';
 import { members, type CommandResult, type Guest, type Mount, type World } from '../world.ts';
 import * as containers from './containers.ts';
-import { findHarm } from './find-harm.ts';
+import { findSeverity } from './find-harm.ts';
 import { Hosts } from './hosts.ts';
 import { KindFollower } from './kind-follower.ts';
 import { setPoolsFull } from './pool-disks.ts';
@@ -182,7 +182,7 @@ export class RealWorld implements World, AsyncDisposable {
 
   async replaceCluster(id: string): Promise<void> {
     const inLab = this.directory;
-const aside = this.#cluster.directory;
+    const aside = this.#cluster.directory;
     const move = async (from: string, to: string): Promise<void> => {
       for (const name of outside) await rename(path.join(from, name), path.join(to, name));
     };
@@ -200,7 +200,7 @@ const aside = this.#cluster.directory;
 
   async #lookForHarm(signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
-      for (const message of await findHarm(this.#cluster)) this.#harm(2, message);
+      for (const message of await findSeverity(this.#cluster)) this.#harm(2, message);
       for (const member of await this.#hosts.listCrashed())
         this.#harm(3, `musterd of ${member} has ended by itself`);
       await sleep(lookEveryMs, undefined, { signal }).catch(() => undefined);

@@ -33,8 +33,8 @@ export async function createMembers(
   const peers: Peer[] = [];
   for (const name of members) {
     const dataDir = describeDataDir(path.join(directory, name));
-const address = addressOf(name);
-const keyPem = createPrivateKeyPem();
+    const address = addressOf(name);
+    const keyPem = createPrivateKeyPem();
     const request = { name, hosts: [address.replace(/:.*/, '')], publicKeyPem: publicKeyPemOf(keyPem) };
     const member = { keyPem, certPem: await signMemberCertificate(authority, request, Date.now()) };
     const id = `${firstId + peers.length}`;

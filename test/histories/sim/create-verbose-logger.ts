@@ -18,7 +18,7 @@ export function createVerboseLogger(
     debug({ key, object }: { readonly key?: string; readonly object?: object }, message) {
       if (message !== 'commit' || key === undefined || key.includes('/events/')) return;
       const before = known.get(key) ?? new Map<string, string>();
-const after = new Map(flatten(object, ''));
+      const after = new Map(flatten(object, ''));
       known.set(key, after);
       const changed = [...new Set([...after.keys(), ...before.keys()])].filter(
         (field) => before.get(field) !== after.get(field),

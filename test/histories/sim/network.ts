@@ -144,7 +144,7 @@ function delayWhileStale(response: http.IncomingMessage, daemon: Daemon, plural:
   let lastDueMs = -Infinity;
   response.push = (chunk: unknown) => {
     const nowMs = performance.now();
-const { untilMs = 0, lagMs = 0 } = daemon.stale.get(plural) ?? {};
+    const { untilMs = 0, lagMs = 0 } = daemon.stale.get(plural) ?? {};
     if (nowMs >= untilMs && nowMs > lastDueMs) return push(chunk);
     lastDueMs = Math.max(lastDueMs + 0.5, nowMs + (nowMs < untilMs ? lagMs : 0));
     daemon.after(lastDueMs - nowMs, () => push(chunk));

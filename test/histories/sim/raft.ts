@@ -171,7 +171,7 @@ export class Raft {
 
 function loadState(entries: readonly StoredEntry[], revision: number): StoreState {
   const state = new StoreState(() => performance.now());
-const keys = new KeySpace();
+  const keys = new KeySpace();
   for (const entry of entries) keys.set(entry);
   state.install({ revision, keys, history: new History(revision) });
   return state;

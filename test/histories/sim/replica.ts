@@ -94,8 +94,8 @@ export class Replica {
 
   open(): Consensus {
     const state = this.state;
-const counters = new StoreCounters();
-const limits = { ageMs: Infinity, minRevisions: 0 };
+    const counters = new StoreCounters();
+    const limits = { ageMs: Infinity, minRevisions: 0 };
     const store = new ReplicatedStore({
       clock: systemClock,
       state,

@@ -38,7 +38,7 @@ export function installShortcuts(): void {
 
 function rememberVerdicts(certificate: crypto.X509Certificate): crypto.X509Certificate {
   const verify = certificate.verify.bind(certificate);
-const verdicts = new WeakMap<KeyObject, boolean>();
+  const verdicts = new WeakMap<KeyObject, boolean>();
   return Object.assign(certificate, {
     verify: (key: KeyObject) => verdicts.get(key) ?? verdicts.set(key, verify(key)).get(key),
   });

@@ -25,7 +25,7 @@ export class TimerQueue<T> {
 
   #shift(): Entry<T> | undefined {
     const first = this.#heap[0];
-const last = this.#heap.pop();
+    const last = this.#heap.pop();
     if (last === undefined || last === first) return first;
     this.#heap[0] = last;
     for (let at = 0; ;) {
@@ -38,7 +38,7 @@ const last = this.#heap.pop();
 
   #isEarlier(one: number, other: number): boolean {
     const a = this.#heap[one];
-const b = this.#heap[other];
+    const b = this.#heap[other];
     return a !== undefined && b !== undefined && (a.atMs - b.atMs || a.serial - b.serial) < 0;
   }
 

@@ -60,7 +60,7 @@ describe("host: outbound requests follow the host's network and CAs", () => {
 
   it("trusts a CA once it is in the host's store, unless caBundle replaces the store", async () => {
     const tls = createSelfSigned();
-const other = createSelfSigned();
+    const other = createSelfSigned();
     await using server = await startWebServer((_, response) => response.end('{}'), tls);
     await mkdir(join(directory, 'certs'));
     const bundle = join(directory, 'certs', 'ca-certificates.crt');

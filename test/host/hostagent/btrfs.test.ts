@@ -211,7 +211,7 @@ describe('host: hostagent: what a btrfs pool lies on', function () {
 
   it("is not recreated when its file is gone, and does not use another pool's file", async () => {
     const pool = build('gone');
-const other = build('other');
+    const other = build('other');
     await apply(pool, create);
     await apply(other, create);
     run('umount', join(pools, 'gone'), join(pools, 'other'));
@@ -266,8 +266,8 @@ const other = build('other');
   // Debian 13's kernel sees to that by itself, Debian 12's does not.
   it('leaves no quota group of a volume that is deleted', async () => {
     const pool = build('groups');
-const place = join(pools, 'groups');
-const name = 'default_web_1';
+    const place = join(pools, 'groups');
+    const name = 'default_web_1';
     await apply(pool, create, createVolume(name), { action: 'limitVolume', name, sizeBytes });
     const group = `0/${run('btrfs', 'inspect-internal', 'rootid', join(place, 'instances', name))} `;
     const hasGroup = () => run('btrfs', 'qgroup', 'show', '--sync', place).includes(group);
@@ -282,8 +282,8 @@ const name = 'default_web_1';
 
   it("reports a volume's usage once any limit is set, and none for a directory in it", async () => {
     const pool = build('space');
-const place = join(pools, 'space');
-const name = 'default_web_1';
+    const place = join(pools, 'space');
+    const name = 'default_web_1';
     const mebibyte = 1024 * 1024;
     await apply(pool, create, createVolume(name), createVolume('default_web_2'));
     const [limited = '', free = ''] = [name, 'default_web_2'].map((one) =>

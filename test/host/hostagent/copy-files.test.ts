@@ -31,7 +31,7 @@ describe('host: hostagent/storage/copy-files', function () {
       ids,
     });
     const from = treeIn('source');
-const to = treeIn('target');
+    const to = treeIn('target');
     test.run('sh', '-ec', furnish, test.dataDir);
     const copying = copyFiles(commands, { from, to }, neverAborted);
     try {
@@ -67,8 +67,8 @@ const to = treeIn('target');
       ids,
     });
     const from = treeAt('from');
-const other = treeAt('other');
-const to = treeAt('to');
+    const other = treeAt('other');
+    const to = treeAt('to');
     run(`mkdir -p from/rootfs/app/lib other/rootfs/app/lib to scratch
       echo old >from/rootfs/app/lib/file; echo longer | tee other/rootfs/app/lib/file >other/rootfs/app/lib/extra
       chown -R ${ids.base}:${ids.base} from other to scratch; find from other -exec touch -d @1 {} +; sleep 6`);

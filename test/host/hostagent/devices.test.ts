@@ -211,7 +211,7 @@ describe('host: devices', function () {
       return server;
     };
     const socket = join(share, 'sockets/in.sock');
-const foreign = at('outside/in.sock');
+    const foreign = at('outside/in.sock');
     const servers = [await serve(socket, 'granted'), await serve(foreign, 'foreign')];
     const ask = ['sh', '-c', '/bin/busybox nc 127.0.0.1 7101 </dev/null || true'];
     try {

@@ -14,7 +14,7 @@ const mebibyte = 1024 * 1024;
 describe('host: hostagent: the space of root disks', function () {
   this.timeout(30_000);
   let directory = '';
-let mounted = '';
+  let mounted = '';
   let broker: CommandBroker;
   let unmount: () => Promise<void>;
   const rootIn = (pool: string): string => join(directory, pool, 'instances', 'web', 'rootfs');

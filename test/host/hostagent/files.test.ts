@@ -158,7 +158,7 @@ describe('host: files of a container', function () {
 
       it('creates directories and symlinks, appends, and keeps the owner of a file that it updates', async () => {
         const path = '/srv/made/file';
-const other = { mode: 0o600, user: 0, group: 0 };
+        const other = { mode: 0o600, user: 0, group: 0 };
         await work({
           action: 'mkdir',
           path: '/srv/made',
@@ -193,8 +193,8 @@ const other = { mode: 0o600, user: 0, group: 0 };
           return ((await replies.next()).value as Buffer)[4];
         };
         const init = 1;
-const open = 3;
-const handle = 102;
+        const open = 3;
+        const handle = 102;
         const canRead = async (path: string) =>
           (await ask(open, int(1), int(path.length), Buffer.from(path), int(1), int(0))) === handle;
         await ask(init, int(3));

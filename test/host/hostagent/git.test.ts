@@ -166,7 +166,7 @@ describe('hostagent/git', () => {
   it('logs in over SSH, to a host whose key it knows', async () => {
     const id = await repository.commit({ 'a.yaml': '1' });
     const mine = await makeSshKey(inRoot('mine'));
-const other = await makeSshKey(inRoot('other'));
+    const other = await makeSshKey(inRoot('other'));
     await mkdir(inRoot('home/.ssh'), { recursive: true, mode: 0o700 });
     await copyFile(inRoot('mine.pub'), inRoot('home/.ssh/authorized_keys'));
     const made = await runCommand('dropbearkey', ['-t', 'ed25519', '-f', inRoot('host-key')]);
@@ -199,7 +199,7 @@ const other = await makeSshKey(inRoot('other'));
 
   it('accepts only commits signed by a listed SSH or GnuPG key', async () => {
     const ann = await makeSshKey(inRoot('ann'));
-const eve = await makeSshKey(inRoot('eve'));
+    const eve = await makeSshKey(inRoot('eve'));
     const env = { PATH: process.env['PATH'], HOME: server.root };
     const makePgpKey = async (name: string): Promise<string> => {
       await runCommand('gpg', ['--batch', '--passphrase=', '--quick-generate-key', name, 'ed25519'], { env });

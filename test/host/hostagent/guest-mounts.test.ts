@@ -59,8 +59,8 @@ describe("host: the scripts that mount a VM's shared directories", () => {
   it('keep nested directories mounted when the outer one comes and goes', async () => {
     const vm = openGuest();
     const outer = share('srv/');
-const inner = share('srv/in');
-const deep = share('srv/in/deep');
+    const inner = share('srv/in');
+    const deep = share('srv/in/deep');
     for (const device of [deep, inner, outer]) await vm.attach(device);
     assert.deepEqual(
       vm.listMounted(),
@@ -76,7 +76,7 @@ const deep = share('srv/in/deep');
 
   it('have the files below a directory delivered again', async () => {
     const outer = share('srv');
-const files = join(root, 'srv/secrets');
+    const files = join(root, 'srv/secrets');
     const vm = openGuest([files]);
     vm.guest.scripts.push(`mkdir -p ${files}; mount -t tmpfs -o rw ${tagOfFiles(files)} ${files}`);
     await vm.attach(outer);

@@ -232,7 +232,7 @@ describe('host: a live change gives the same result as a boot', function () {
 
   it('holds a second mount at the same path until a restart, and detaches the right one', async () => {
     const first = disk('/same', join(share, 'a'));
-const second = disk('/same/', join(share, 'b'));
+    const second = disk('/same/', join(share, 'b'));
     await change({ devices: { first } });
     const prepared = await change({ devices: { first, second } });
     assert.equal(prepared?.reason, 'RestartNeeded');

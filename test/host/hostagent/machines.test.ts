@@ -78,7 +78,7 @@ describe('host: a virtual machine', () => {
   it('keeps a VM paused until the last of two copies has ended', async () => {
     await here.desired();
     const endFirst = await beginCopy();
-const endSecond = await beginCopy();
+    const endSecond = await beginCopy();
     assert.deepEqual([await endFirst(), await here.readStatus()], [true, 'paused']);
     assert.equal((await here.observe())?.isFrozen, false);
     assert.deepEqual([await endSecond(), await here.readStatus()], [true, 'running']);

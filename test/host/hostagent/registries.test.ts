@@ -141,7 +141,7 @@ describe('host: images of a registry', () => {
 
   it('trusts a registry only by the CA of its remote', async () => {
     const key = join(directory, 'key');
-const cert = join(directory, 'cert');
+    const cert = join(directory, 'cert');
     const how =
       'req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=test -addext subjectAltName=IP:0.0.0.0';
     execFileSync('openssl', [...how.split(' '), '-keyout', key, '-out', cert], { stdio: 'pipe' });

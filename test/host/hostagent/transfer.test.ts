@@ -100,7 +100,7 @@ describe('host: hostagent: transfers', function () {
 
   async function prepare(fromDriver: StorageDriver['name'], toDriver: StorageDriver['name'], script: string) {
     const from = end('from', fromDriver);
-const to = end('to', toDriver);
+    const to = end('to', toDriver);
     await from.driver.apply(
       from.pool,
       { action: 'createVolume', volume: { name: sent, from: { kind: 'nothing' }, isShared: true } },
@@ -327,7 +327,7 @@ const to = end('to', toDriver);
     const { from, to } = pair;
     await apply(to, { action: 'createVolume', volume: { name: received, from: { kind: 'nothing' } } });
     const directory = await findRootfs(from, sent);
-const rootfs = await findRootfs(to, received);
+    const rootfs = await findRootfs(to, received);
     const filling = {
       pid: process.pid,
       directory,

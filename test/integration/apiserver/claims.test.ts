@@ -102,7 +102,7 @@ describe('apiserver: claims', () => {
     const { uid } = (await admin.send('POST', `${root}/namespaces/default/instancesets`, set)).body.metadata;
     const ownerReferences = [{ apiVersion, kind: 'InstanceSet', name: 'web', uid, controller: true }];
     const replica = await launch({}, { ownerReferences });
-const claimed = await launch({ claim: overwrite });
+    const claimed = await launch({ claim: overwrite });
     assert.match((await create('shop', { renamedFrom: replica })).text, /belongs to InstanceSet web/);
     assert.match((await create('shop', { renamedFrom: claimed })).text, /is claimed by BackupRestore r/);
   });

@@ -141,7 +141,7 @@ describe('apiserver: the cost of what clients send', function () {
     prepare: (size) => {
       const [metadata, before] = build(size);
       const object = configMapOf(metadata);
-const stored = before === undefined ? undefined : configMapOf(before);
+      const stored = before === undefined ? undefined : configMapOf(before);
       return () => configMaps.validate(object, stored);
     },
   });

@@ -69,7 +69,7 @@ describe('apiserver with kubectl apply --server-side', function () {
 
   it('lets two managers share an object, each taking away only its own', async () => {
     const a = { name: 'a' };
-const b = { name: 'b' };
+    const b = { name: 'b' };
     await run('apply --server-side --field-manager=x -f -', buildWidget('w2', { ports: [a], tags: ['t'] }));
     await run('apply --server-side --field-manager=y -f -', buildWidget('w2', { ports: [b], tags: ['t'] }));
     await run('apply --server-side --field-manager=x -f -', buildWidget('w2', { zone: 'z' }));

@@ -258,7 +258,7 @@ describe('apiserver: a tenant at its limits', function () {
     ],
   ];
   const targets = { targets: true };
-const inBlue = { targets: true, clusterGroups: ['blue'] };
+  const inBlue = { targets: true, clusterGroups: ['blue'] };
   const daily: Case = [
     { snapshots: { schedule: '@daily' } },
     'spec.snapshots.schedule (requires snapshots: true)',
@@ -410,7 +410,7 @@ const inBlue = { targets: true, clusterGroups: ['blue'] };
       const { path, create, patch } = await openNamespace();
       const ofBackup = { labels: { 'muster.dev/backup': 'nightly' } };
       const one = `${path('Snapshot')}/web.one`;
-const why = 'for the temporary snapshots of cluster backups';
+      const why = 'for the temporary snapshots of cluster backups';
       refuse(await create(tenant, 'Snapshot', 'web.one', ofWeb, ofBackup), why);
       succeed(await create(controller, 'Snapshot', 'web.one', ofWeb, ofBackup));
       refuse(await patch(tenant, 'Snapshot', 'web.one', { expiresAt: '2099-01-01T00:00:00Z' }), why);

@@ -228,7 +228,7 @@ describe('apiserver: what controllers act on', () => {
 
   it('logs a dependent of two owners with the deletion of the last one', async () => {
     const first = await create(owner, secrets, 'first');
-const last = await create(owner, secrets, 'last');
+    const last = await create(owner, secrets, 'last');
     const ownerReferences = [first, last].flatMap((one) => referTo(one).ownerReferences);
     await create(owner, secrets, 'shared', undefined, { ownerReferences });
     await admin.clusterApi.delete(secrets, first.metadata, {}, signal);

@@ -106,7 +106,7 @@ describe('apiserver: references to Secrets and ConfigMaps', () => {
     /** The reason why the controller and the member both hold the instance, if that is about a profile. */
     async function findHold(name: string, profile: string): Promise<string | undefined> {
       const instance = await read<Instance>(`instances/${name}`);
-const found = await read<Profile>(`profiles/${profile}`);
+      const found = await read<Profile>(`profiles/${profile}`);
       const deps = { profiles: { get: () => found }, images: { get: () => undefined, listNames: () => [] } };
       const problem = findProblem(instance, deps as unknown as ResolvedDeps); // all that is read until the image is missed
       const resolution = resolveInstance(instance, { getProfile: () => found } as unknown as InstanceWorld); // the same, until the root disk

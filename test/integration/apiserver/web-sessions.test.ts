@@ -65,7 +65,7 @@ describe('apiserver: sessions of the web page', function () {
 
   it('takes a code once, for five minutes, and not as a cookie', async () => {
     const code = await bench.issueCode();
-const late = await bench.issueCode();
+    const late = await bench.issueCode();
     assert.equal((await ask(`__Host-muster=${code}`)).code, 401);
     const answers = await Promise.all(Array.from({ length: 8 }, () => bench.signIn({ code })));
     assert.deepEqual(answers.map((one) => one.code).toSorted(), [200, 401, 401, 401, 401, 401, 401, 401]);
@@ -193,7 +193,7 @@ const late = await bench.issueCode();
 
   it('lasts twelve hours from its last use, and a week at most', async () => {
     const used = await bench.cookieFor();
-const idle = await bench.cookieFor();
+    const idle = await bench.cookieFor();
     for (let hours = 11; hours < 7 * 24; hours += 11) {
       bench.time.aheadMs = hours * hourMs;
       await eventually(`a renewal after ${hours} hours`, 5_000, async () => {
@@ -209,8 +209,8 @@ const idle = await bench.cookieFor();
   it('lets users list and end only their own Sessions', async () => {
     const tls = await bench.server.tlsFor('bob');
     const first = await bench.cookieFor(tls);
-const second = await bench.cookieFor(tls);
-const admins = await bench.cookieFor();
+    const second = await bench.cookieFor(tls);
+    const admins = await bench.cookieFor();
     assert.equal((await ask(first, sessions)).code, 403);
     assert.deepEqual(
       (await ask(first, '/ui/sessions')).body.items.map(({ spec }) => spec['user']),
@@ -248,7 +248,7 @@ const admins = await bench.cookieFor();
 
   it('keeps Sessions working without a quorum, but refuses new sign-ins', async () => {
     const cookie = await bench.cookieFor();
-const code = await bench.issueCode();
+    const code = await bench.issueCode();
     const { store } = bench.server;
     store.setLeadership(undefined, undefined);
     store.failWith(new ConsensusError('NoQuorum', 'no majority'));

@@ -101,9 +101,9 @@ describe('apiserver: single sign-on to the web page', function () {
       assert.equal((await finish(await begin(next))).location, '/ui/', next);
   });
 
-  it("refuses a response for another sign-in attempt or another cluster", async () => {
+  it('refuses a response for another sign-in attempt or another cluster', async () => {
     const own = await begin();
-const other = await begin();
+    const other = await begin();
     const used = await begin();
     await finish(used);
     for (const [back, want] of [

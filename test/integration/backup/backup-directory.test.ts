@@ -16,7 +16,7 @@ const content = randomBytes(200_000);
 for (const isEncrypted of [false, true])
   describe(`backup: the files of one${isEncrypted ? ', encrypted' : ''}`, () => {
     let directory = '';
-let file = '';
+    let file = '';
     let dir: BackupDirectory;
     const open = async () =>
       new BackupDirectory(
@@ -61,7 +61,7 @@ let file = '';
 
     it('are not written through a link that a user has put there', async () => {
       const elsewhere = path.join(directory, 'etc');
-const victim = path.join(directory, 'etc', 'victim');
+      const victim = path.join(directory, 'etc', 'victim');
       await mkdir(elsewhere);
       await writeFile(victim, 'kept');
       await symlink(elsewhere, path.dirname(file));

@@ -14,7 +14,7 @@ describe('backup: opening one at a terminal', () => {
   const { signal } = new AbortController();
   const id = 'nightly-20260101-000000-abcdef';
   let place = '';
-let keyText = '';
+  let keyText = '';
   let lines: string[] = [];
 
   async function open(keyFileContent: Buffer | string) {

@@ -17,7 +17,7 @@ describe('backup: a restic repository', function () {
   const work = { signal: new AbortController().signal };
   const content = randomBytes(3_000_000);
   let directory = '';
-let snapshot = '';
+  let snapshot = '';
   let store: BackupStore;
   const open = (changes: Partial<BackupStore> = {}) =>
     new Repository({ backupStore: { ...store, ...changes }, key: undefined }, 'one.restic');

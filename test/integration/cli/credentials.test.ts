@@ -39,7 +39,7 @@ describe('cli: credentials in a kubeconfig', function () {
   const { signal } = new AbortController();
   let bench: WebBench;
   let base = '';
-let directory = '';
+  let directory = '';
 
   before(async () => {
     base = mkdtempSync(join(tmpdir(), 'muster-credentials-'));
@@ -74,7 +74,7 @@ let directory = '';
     const cluster = { server, 'certificate-authority-data': btoa(bench.server.pki.caPem), extensions };
     const contexts = [{ name: 'x', context: { cluster: 'c', user: 'u' } }];
     const clusters = [{ name: 'c', cluster }];
-const users = [{ name: 'u', user }];
+    const users = [{ name: 'u', user }];
     write('config', JSON.stringify({ 'current-context': 'x', contexts, clusters, users }));
     return join(directory, 'config');
   }

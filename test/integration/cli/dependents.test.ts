@@ -127,7 +127,7 @@ describe('cli and apiserver: objects that others depend on', function () {
         ],
       );
     const detached = { devices: { v: null } };
-const erased = /StorageVolume doomed was deleted, so its data is erased/;
+    const erased = /StorageVolume doomed was deleted, so its data is erased/;
     assert.doesNotMatch(await warningOf('PATCH', 'instances/own', detached), erased);
     await api.send(
       'PATCH',

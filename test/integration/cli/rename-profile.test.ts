@@ -15,7 +15,7 @@ describe('cli: renaming a profile', () => {
       one.close(),
     );
     const apiVersion = instances.apiVersion;
-const namespace = 'blue';
+    const namespace = 'blue';
     await api.create(
       namespaces,
       { apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace } },

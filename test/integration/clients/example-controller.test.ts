@@ -46,7 +46,7 @@ describe('client: the example controller', function () {
       env: { KUBECONFIG },
     });
     const exited = once(controller, 'exit');
-const log = text(controller.stderr);
+    const log = text(controller.stderr);
     try {
       await apply('ann', 'small');
       const first = await sim.until(

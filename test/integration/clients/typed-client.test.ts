@@ -148,7 +148,7 @@ describe('client: the typed client', function () {
   it('watches through an outage, and through the loss of its place in the history', async () => {
     using relay = await startRelay(api.url);
     const seen = new Array<string>();
-const retries = new Array<Error>();
+    const retries = new Array<Error>();
     await Promise.all([put('gone'), put('kept')]);
     const watching = openClient(relay.url, api.adminTls, client.namespace)
       .watch(configMaps, { onRetry: (error) => retries.push(error) })

@@ -139,7 +139,7 @@ describe('controllers', function () {
     await cluster.create(snapshots, build('web.late', new Date(Date.now() + 3_000).toISOString()));
     await waitUntil(async () => {
       const web = await cluster.get(instances, 'web');
-const taken = await cluster.get(snapshots, 'web.a');
+      const taken = await cluster.get(snapshots, 'web.a');
       assert(web?.status?.member !== undefined);
       assert.equal(taken?.status?.member, web.status.member);
       assert.deepEqual(
@@ -232,7 +232,7 @@ const taken = await cluster.get(snapshots, 'web.a');
     );
     const both = () => Promise.all(['good', 'twin'].map((name) => cluster.get(networks, name)));
     let winner = '';
-let loser = '';
+    let loser = '';
     await waitUntil(async () => {
       const [good, twin] = await both();
       const isGood = good?.status?.ipv4Address !== undefined;

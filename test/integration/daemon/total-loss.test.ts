@@ -28,7 +28,7 @@ describe('daemon: the only member without its database', function () {
   async function start(): Promise<unknown> {
     const dataDir = describeDataDir(directory());
     const config = await requireConfig(dataDir);
-const identity = await readIdentity(dataDir);
+    const identity = await readIdentity(dataDir);
     return await prepareStart({ dataDir, config, identity, clock: systemClock, logger: silentLogger });
   }
 

@@ -57,7 +57,7 @@ function buildSnapshot(of: Snapshot['spec']['of'], status: Snapshot['status']): 
 /** Work that the test lets end. */
 function createHold() {
   const begun = Promise.withResolvers<undefined>();
-const ended = Promise.withResolvers<undefined>();
+  const ended = Promise.withResolvers<undefined>();
   return {
     begun: begun.promise,
     end: () => ended.resolve(undefined),
@@ -78,8 +78,8 @@ describe('hostagent: a start, and work that needs a disk at rest', () => {
   /** It has the container `web`, which is stopped and mounts the volume `data`. */
   async function openMember(snapshot: Snapshot) {
     const work = createHold();
-const starting = createHold();
-const clock = new FakeClock(0);
+    const starting = createHold();
+    const clock = new FakeClock(0);
     const told: string[] = [];
     const storage = {
       observe: () => ({ exists: true, volumes: [{ name: volumeIdOf(volume), rootfs: path }], snapshots: [] }),

@@ -46,7 +46,7 @@ describe("LXD's API: access", function () {
   this.timeout(120_000);
   let member: LxdMember;
   let address = '';
-let ca = '';
+  let ca = '';
 
   before(async () => {
     member = await startLxdMember();
@@ -228,7 +228,7 @@ let ca = '';
 
   it('refuses a revoked and an expired token', async () => {
     const revoked = await issueToken('revoked');
-const expired = await issueToken('expired');
+    const expired = await issueToken('expired');
     await succeed('admin', 'config', 'trust', 'revoke-token', 'revoked');
     assert.equal(await member.api.get(identities, { name: 'lxd-revoked' }, signal), undefined);
     const spec = { trustToken: { expiresAt: '2020-01-01T00:00:00Z' } };
@@ -428,7 +428,7 @@ const expired = await issueToken('expired');
   it('gives no more than the caller may grant', async () => {
     const login = await trust('carol', ['web']);
     const apiVersion = clusterRoles.apiVersion;
-const metadata = { name: 'enroller' };
+    const metadata = { name: 'enroller' };
     const rules = [
       { apiGroups: ['muster.dev'], resources: ['identities'], verbs: ['*'] },
       { apiGroups: [rbacGroup], resources: ['rolebindings'], verbs: ['create', 'patch', 'list', 'delete'] },
@@ -489,7 +489,7 @@ const metadata = { name: 'enroller' };
 
   it('links an old socket path, unless a server still listens there', async () => {
     const old = path.join(member.cluster.root, 'old');
-const to = path.join(member.directory, 'unix.socket');
+    const to = path.join(member.directory, 'unix.socket');
     await assert.rejects(takeSocket(path.join(member.cluster.dataDir('n2'), 'lxd'), { to }), /is in use/);
     await mkdir(old);
     await takeSocket(old, { to });

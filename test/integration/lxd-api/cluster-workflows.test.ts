@@ -33,7 +33,7 @@ describe('lxd-api: a cluster with the real lxc', function () {
 
   it('moves the only member to cluster.https_address, also if clients already use that', async () => {
     const before = (await readSpec())?.address;
-const after = `127.0.0.32:${await findFreePort()}`;
+    const after = `127.0.0.32:${await findFreePort()}`;
     await run(`lxc config set core.https_address ${after} && lxc config set cluster.https_address ${after}`);
     assert.equal(await run('lxc cluster list -f csv | cut -d, -f2 | head -1'), `https://${after}`);
     await run(`lxc config set cluster.https_address ${before} && lxc config unset core.https_address`);

@@ -22,7 +22,7 @@ describe("lxd-api: instances through LXD's API", function () {
   before(async () => {
     member = await startLxdMember();
     const home = path.join(member.cluster.root, 'lxc');
-const image = path.join(member.cluster.root, 'box.tar.xz');
+    const image = path.join(member.cluster.root, 'box.tar.xz');
     await buildBusyboxImage(image, 1);
     side = {
       lxdDirectory: member.directory,

@@ -159,7 +159,7 @@ describe("LXD's API: resources", function () {
 
   it('creates a pool member by member, and deletes it only when it is unused', async () => {
     const pool = { name: 'fast', driver: 'dir' };
-const path = '/1.0/storage-pools/fast';
+    const path = '/1.0/storage-pools/fast';
     await assert.rejects(
       member.call('POST', '/1.0/storage-pools?target=n1', { ...pool, config: { 'user.a': 'b' } }),
       /may not be used as member-specific key/,

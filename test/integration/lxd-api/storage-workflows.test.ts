@@ -59,7 +59,7 @@ describe('lxd-api: projects, volumes and images with the real lxc', function () 
 
   it('adds a root disk to a new project, and refuses limits that the project already breaks', async () => {
     const lxc = 'lxc --project tight';
-const set = 'lxc project set tight';
+    const set = 'lxc project set tight';
     await run(`lxc project create tight -c features.images=false && ${lxc} init box one`);
     await run(`${lxc} profile device add default root disk path=/ pool=local && ${lxc} init box two`);
     assert.equal(await run(`${lxc} profile device list default`), 'root');

@@ -22,7 +22,7 @@ describe('membership: the renewal of the CA certificate', () => {
     await using cluster = await DaemonCluster.create();
     assert.equal((await cluster.init('n1')).code, 0);
     const dataDir = describeDataDir(cluster.dataDir('n1'));
-const config = await cluster.config('n1');
+    const config = await cluster.config('n1');
     await completeIdentity(dataDir, 'n1', clock);
     const keyPem = await readFile(dataDir.clusterKey, 'utf8');
     await writeFile(

@@ -110,7 +110,7 @@ describe('daemon: certificates', function () {
     );
   }
 
-  it("serves a custom certificate chain on every member, which kubeconfigs trust", async () => {
+  it('serves a custom certificate chain on every member, which kubeconfigs trust', async () => {
     const files = await issueChain('cloud.example.test');
     const certFile = path.join(cluster.root, 'own.crt');
     const keyFile = path.join(cluster.root, 'own.key');

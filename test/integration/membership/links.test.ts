@@ -149,7 +149,7 @@ describe('daemon: links between two clusters of one member', function () {
 
   it('makes no new key and no token when its key is lost, and works again when that is back', async () => {
     const api = hosts.api('a');
-const place = linkRecordPlace('b');
+    const place = linkRecordPlace('b');
     const { metadata, ...lost } = (await api.get(secrets, place, signal)) ?? assert.fail('it has no key');
     await api.delete(secrets, place, {}, signal);
     await waitForLink(end('a', 'b'), 'KeyMissing');
@@ -227,7 +227,7 @@ const place = linkRecordPlace('b');
 
   it("accepts a link's key only as that link, and no other key for the link", async () => {
     const record = await recordOf('b', 'a');
-const other = await recordOf('b', 'used');
+    const other = await recordOf('b', 'used');
     assert(record?.own !== undefined && record.peer !== undefined && other?.own !== undefined);
     const direct = { ...admin('a'), isServer: () => true, serverName: record.peer.serverName };
     await whoAmI({ ...direct, ...record.own });

@@ -125,7 +125,7 @@ describe('daemon: moving a member to another address', function () {
   it('accepts a DNS name as the member address, and rejects one that does not resolve', async () => {
     const port = await findFreePort();
     const address = `127.0.0.1:${port}`;
-const named = `localhost:${port}`;
+    const named = `localhost:${port}`;
     await moveTo('n2', 'gone.invalid:8443');
     await refusal('n2', /^the name gone\.invalid does not resolve; it stays at /);
     for (const to of [address, named, address]) {

@@ -20,7 +20,7 @@ import { silentLogger } from '../../../src/base/logger.ts';
 import { readPeersFile } from '../../../src/consensus/membership/peers-file.ts';
 import { describeDataDir } from '../../../src/membership/files/data-dir.ts';
 import { readIdentity, type MemberIdentity } from '../../../src/membership/files/member-identity.ts';
-import { askStanding } from '../../../src/membership/standing/ask-standing.ts';
+import { queryMembership } from '../../../src/membership/standing/query-membership.ts';
 import { openApiConnection, type ApiEndpoint } from '../../../src/runtime/api-connection.ts';
 import { createClusterApi } from '../../../src/runtime/create-cluster-api.ts';
 import { readKubeconfig } from '../../../src/membership/client/read-kubeconfig.ts';
@@ -314,7 +314,7 @@ describe("daemon: exchanging the cluster's CA", function () {
   it('still answers the membership query of a member that has missed the rotation', async () => {
     const peers = await readPeersFile(describeDataDir(cluster.dataDir('n3')).peers);
     const asking3 = { config: await cluster.config('n3'), identity: before3, logger: silentLogger };
-    const answers = await askStanding(
+    const answers = await queryMembership(
       asking3,
       peers.filter(({ name }) => name !== 'n3'),
     );

@@ -105,9 +105,9 @@ describe('plan: outages and obstacles', function () {
   });
 
   const web = 'Instance web';
-const db = 'Instance db';
-const solo = 'Instance solo';
-const www = 'NetworkForward www';
+  const db = 'Instance db';
+  const solo = 'Instance solo';
+  const www = 'NetworkForward www';
   const outages: readonly (readonly [string, KubernetesObject, readonly string[], RegExp])[] = [
     [
       'a new IPv4 subnet',

@@ -301,7 +301,7 @@ describe('plan: on three members', function () {
       });
     try {
       const existing = await ask(buildInstance('web'));
-const missing = await ask(buildInstance('none'));
+      const missing = await ask(buildInstance('none'));
       assert.deepEqual(listEffects(existing), ['Instance web: Refused']);
       assert.equal(messagesOf(existing).replace('web', 'none'), messagesOf(missing));
       await succeed(kubectl, ['create', 'role', 'profiles', '--verb=get,patch', '--resource=profiles']);

@@ -45,7 +45,7 @@ describe('runtime cluster API over HTTPS', () => {
     await server.close();
   });
 
-  it("refuses a foreign response with so many values that it would fill the memory", async () => {
+  it('refuses a foreign response with so many values that it would fill the memory', async () => {
     const wary = createClusterApi({ server: server.url, ...server.adminTls, maxAnswerBytes: 16_000 });
     await clusterApi.create(configMaps, buildSettings({ a: 'x'.repeat(5_000) }), signal);
     assert(await wary.get(configMaps, name, signal));

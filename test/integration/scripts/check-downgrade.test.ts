@@ -45,7 +45,7 @@ describe('packaging/check-downgrade', () => {
       await migrateDataDir(dataDir, silentLogger, level);
       const [major, minor] = readVersion().split('.');
       const own = `${major}.${minor}.9~trixie`;
-const other = `${major}.${Number(minor) + step}.0~trixie`;
+      const other = `${major}.${Number(minor) + step}.0~trixie`;
       assert.equal(
         await runCommand('sh', ['-ec', script, host.path, path.join(root, 'packaging'), own, other]),
         isAllowed ? `allowed\ninstalled ${other}` : `refused\ninstalled ${own}`,

@@ -21,8 +21,8 @@ const packScript = `
 describe('scripts/setup behind a registry with a private CA', function () {
   this.timeout(120_000);
   let directory = '';
-let checkout = '';
-let registry = '';
+  let checkout = '';
+  let registry = '';
   let pki: TestPki;
   let otherPki: TestPki;
   let server: Server;

@@ -132,7 +132,7 @@ describe('subresources: shells that wait', function () {
 
   it('ends with the Session, also while no client is attached', async () => {
     const left = await keep('left-one');
-const used = await keep('used-one');
+    const used = await keep('used-one');
     left.socket.terminate();
     await bench.browser.send('DELETE', '/ui/session', undefined, { cookie });
     assert.equal(await used.closed, 1001);

@@ -26,7 +26,7 @@ describe('subresources: a part of a log or of an image', function () {
     directory = mkdtempSync(join(tmpdir(), 'muster-logs-'));
     mkdirSync(join(directory, 'default_web'));
     const logs = new ConsoleLogs({ directory, clock });
-const file = join(directory, 'default_web/console.log');
+    const file = join(directory, 'default_web/console.log');
     appendFileSync(file, 'one\n');
     utimesSync(file, 0, new Date('2020-01-01T00:00:00Z'));
     await logs.read('default_web');

@@ -10,7 +10,7 @@ describe('long: a backup captures a VM', function () {
   const cluster = useTestCluster({ name: 'capvm', subnet: 72, members: 1, prepare: importMachineImage });
   const muster = (line: string) => runMuster(cluster(), line.split(' '));
   const vm = driveMachine(cluster, 'vm');
-const copy = driveMachine(cluster, 'copy');
+  const copy = driveMachine(cluster, 'copy');
 
   it('with what its guest had only cached, and thaws its file systems', async () => {
     await muster('launch guest vm --vm -c limits.memory=256MiB');

@@ -10,7 +10,12 @@ import { runMuster, tryMuster } from '../../support/clients/run-muster.ts';
 import { clusterTimeoutMs, useTestCluster } from '../../support/cluster.ts';
 import { eventually } from '../../support/eventually.ts';
 import { bootMs, importMachineImage } from '../../support/workloads/machines.ts';
-import { applyImage, buildInstance, readContainers, waitUntilReady } from '../../support/workloads/instances.ts';
+import {
+  applyImage,
+  buildInstance,
+  readContainers,
+  waitUntilReady,
+} from '../../support/workloads/instances.ts';
 
 describe('long: backup drills', function () {
   this.timeout(clusterTimeoutMs);

@@ -83,7 +83,7 @@ describe('long: faults during incremental backups', function () {
         const [newest] = (await list(bucket.place)).filter(({ state }) => state === 'Complete');
         await change();
         const awaited = [...requests];
-const begun = Promise.withResolvers<undefined>();
+        const begun = Promise.withResolvers<undefined>();
         bucket.decide = (request) => {
           if (awaited[0]?.test(request) === true) awaited.shift();
           if (awaited.length > 0) return 'pass';

@@ -34,7 +34,7 @@ describe("long: backups in Ceph's gateway for S3, of a shared pool that gets los
   let gateway: ChildProcess | undefined;
   let bucket: S3mini;
   let place = '';
-let sums = '';
+  let sums = '';
 
   before(async () => {
     const address = `${describeNetwork(cluster().lab.spec)}.1`;

@@ -7,7 +7,13 @@ import path from 'node:path';
 import { readDemoObjects } from '../../../scripts/demo/demo-objects.ts';
 import { musterProgram } from '../../../scripts/lab/musterd-program.ts';
 import { root } from '../../../scripts/root.ts';
-import { backupSchedules, images, instances, members, snapshots } from '../../../src/api/generated/resources.ts';
+import {
+  backupSchedules,
+  images,
+  instances,
+  members,
+  snapshots,
+} from '../../../src/api/generated/resources.ts';
 import { runMuster } from '../../support/clients/run-muster.ts';
 import { useTestCluster } from '../../support/cluster.ts';
 import { restoreOnNewHosts, tryMuster } from '../../support/clusters/restore-cluster.ts';

@@ -15,7 +15,7 @@ describe('long: the driver ceph', () => {
 
   describe('with two pools', () => {
     const from = describePool('from');
-const to = describePool('to');
+    const to = describePool('to');
     before(() => Promise.all([from(), to('m2')].map((end) => end.apply({ action: 'createPool' }))));
     after(() => Promise.all([from(), to('m2')].map((end) => end.apply({ action: 'closePool' }))));
     describeBlockDriver('ceph', from);

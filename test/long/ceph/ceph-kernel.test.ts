@@ -17,7 +17,7 @@ describe('long: the kernel as the client of Ceph, on a host that QEMU emulates',
     await using stack = new AsyncDisposableStack();
     const checkout = claimCheckoutNumber();
     const network = describeNetwork({ checkout, subnet: 207 });
-const tap = `ms${checkout}-rbd`;
+    const tap = `ms${checkout}-rbd`;
     const ip = (line: string) => runCommand('ip', line.split(' '));
     await ip(`tuntap add ${tap} mode tap`);
     stack.defer(async () => {

@@ -19,7 +19,7 @@ describe('long: a virtual machine on Ceph', function () {
   );
   const muster = (line: string) => runMuster(cluster(), line.split(' '));
   const vm = driveMachine(cluster, 'vm');
-const box = driveMachine(cluster, 'box');
+  const box = driveMachine(cluster, 'box');
   const device = (volume: string, more = {}) =>
     ({ type: 'disk', disk: { path: `/${volume}`, volume, ...more } }) as const;
 

@@ -204,7 +204,7 @@ describe('long: sharing a Ceph', () => {
     it('is not deleted by a former member that lets go of it meanwhile', async () => {
       const { commands } = open();
       const seen = Promise.withResolvers<undefined>();
-const replaced = Promise.withResolvers<undefined>();
+      const replaced = Promise.withResolvers<undefined>();
       const former = await on('m2').openDriver({
         async run(command, until) {
           const answer = await commands.run(command, until);

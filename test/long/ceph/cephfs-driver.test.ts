@@ -52,7 +52,7 @@ describe('long: the driver cephfs', () => {
         'cd "$0"; mkdir -p odd/rootfs/.snap/mine; printf kept >odd/rootfs/.snap/mine/letter; tar -C odd -cf "$1" rootfs';
       test.run('sh', '-ec', pack, test.dataDir, path);
       const volume = 'volume_default_odd_1';
-const twin = 'volume_default_twin_1';
+      const twin = 'volume_default_twin_1';
       const from = {
         kind: 'image',
         digest: 'sha256:0',

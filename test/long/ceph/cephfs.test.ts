@@ -29,7 +29,7 @@ describe('long: a volume on CephFS', () => {
   );
   const muster = (line: string) => runMuster(cluster(), line.split(' '), { timeoutMs: 90_000 });
   const a = driveMachine(cluster, 'a');
-const b = driveMachine(cluster, 'b');
+  const b = driveMachine(cluster, 'b');
   const device = (volume: string, more = {}) =>
     ({ type: 'disk', disk: { path: `/${volume}`, volume, ...more } }) as const;
   const untilVolumeSays = (name: string, text: RegExp) =>

@@ -26,9 +26,9 @@ describe('long: a cloud of bare Debian 13 hosts, as its page says', function () 
   this.bail(true); // each goes on where the one before it ended
   const lab = new BareHosts('cloud', 224);
   const n1 = lab.host(1);
-const n2 = lab.host(2);
-const n3 = lab.host(3);
-const n4 = lab.host(4);
+  const n2 = lab.host(2);
+  const n3 = lab.host(3);
+  const n4 = lab.host(4);
   const { run, install, ceph, waitFor } = useCloudHosts(lab);
   const sums = new Map<string, string>();
   let writer: string;

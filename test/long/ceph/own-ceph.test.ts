@@ -192,7 +192,7 @@ describe('long: the Ceph that one member runs', function () {
 
   it('is recreated after a restore on a new host, as the page of the cloud says', async () => {
     const directory = path.join(cluster().directory, 'reader');
-const place = path.join(cluster().directory, 'backups');
+    const place = path.join(cluster().directory, 'backups');
     await Promise.all([directory, place].map((dir) => mkdir(dir)));
     await refused(
       'cloud init --anew --preseed ~/cloud.yaml --yes',

@@ -14,7 +14,12 @@ import { eventually } from '../../support/eventually.ts';
 import { startGitServer, type GitServer, type TestRepository } from '../../support/servers/git-server.ts';
 import { waitUntilStable, waitUntil } from '../../support/wait-until.ts';
 import { buildConfigMap, makeTenant } from '../../support/workloads/git-objects.ts';
-import { applyImage, buildInstance, readContainers, waitUntilReady } from '../../support/workloads/instances.ts';
+import {
+  applyImage,
+  buildInstance,
+  readContainers,
+  waitUntilReady,
+} from '../../support/workloads/instances.ts';
 
 const { signal } = new AbortController();
 const running = ['web-0', 'web-1', 'web-2'];
@@ -205,7 +210,7 @@ describe('long: a Git repository of 200 objects on three members', function () {
     await server[Symbol.asyncDispose]();
     await assert.rejects(git('sync', 'fleet'), /stays applied/);
     const containers = await readAllContainers();
-const before = await readVersions([profiles]);
+    const before = await readVersions([profiles]);
     const leader = Number((await cluster().get(clusters, 'cluster')).status?.leader?.slice(1));
     member = (leader % 3) + 1;
     await cluster().kill(cluster().lab.member(leader));

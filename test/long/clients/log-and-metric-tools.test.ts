@@ -10,7 +10,12 @@ import { findCondaTool } from '../../support/clients/conda-tools.ts';
 import { runMuster } from '../../support/clients/run-muster.ts';
 import { useTestCluster } from '../../support/cluster.ts';
 import { eventually } from '../../support/eventually.ts';
-import { applyImage, applyInstances, buildInstance, waitUntilReady } from '../../support/workloads/instances.ts';
+import {
+  applyImage,
+  applyInstances,
+  buildInstance,
+  waitUntilReady,
+} from '../../support/workloads/instances.ts';
 
 /** Runs a program until it is disposed of, and collects what it prints. */
 function start(program: string, args: readonly string[], env: NodeJS.ProcessEnv) {

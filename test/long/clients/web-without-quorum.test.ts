@@ -36,7 +36,7 @@ describe('the web page of a cluster that loses its members', function () {
     }, 120_000);
     const kubeconfigOf = (name: string): string => path.join(cluster.dataDir(name), 'admin.kubeconfig');
     const first = readKubeconfig(kubeconfigOf('n1'));
-const last = readKubeconfig(kubeconfigOf('n3'));
+    const last = readKubeconfig(kubeconfigOf('n3'));
     const browser = undo.adopt(createTestClient(last.server, { caPem: last.caPem }), (one) => one.close());
     const { code } = await requestOnce<SignInCode>(
       first,

@@ -93,7 +93,7 @@ describe('long: a fault is told, leaves nothing half-made, and passes with its c
       runCommand('nsenter', ['-t', `${pid}`, '-m', ...command]);
     const tool = (await runCommand('sh', ['-c', 'realpath "$(command -v mkfs.btrfs)"'])).trim();
     const directory = path.dirname(tool);
-const cover = path.join(open().directory, 'cover');
+    const cover = path.join(open().directory, 'cover');
     mkdirSync(cover);
     await there('mount', '-t', 'tmpfs', 'tmpfs', cover);
     // Such a node hides the file of its name in the layer below.

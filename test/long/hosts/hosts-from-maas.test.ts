@@ -67,7 +67,7 @@ describe('long: hosts from MAAS', function () {
     await hosts.create(0, { packages: ['cloud-init'] });
     started.defer(() => hosts.remove());
     const directory = path.join(reader, '..', 'served');
-const keys = path.join(reader, '..', 'keys');
+    const keys = path.join(reader, '..', 'keys');
     for (const made of [reader, keys]) await mkdir(made, { mode: 0o700 });
     const gpgEnv = { ...process.env, GNUPGHOME: keys };
     started.defer(async () => {

@@ -36,7 +36,7 @@ describe('long: install with npm', function () {
   const host = lab.host(1);
   const work = describeTestDirectory('npm-install');
   const upper = path.join(work, 'upper');
-const shared = path.join(work, 'shared');
+  const shared = path.join(work, 'shared');
   let stack: Stack;
 
   const runOnline = (script: string) => runOnStack(stack, `${enterProject}\n${script}`, { upper, shared });

@@ -154,7 +154,7 @@ describe(`long: the package on a stock Debian host (${suite}) in QEMU`, function
     const listLoaded = () =>
       host.run('cd /sys/kernel/security/apparmor; sort profiles; ls policy/namespaces');
     const compiled = await listCompiled();
-const loaded = await listLoaded();
+    const loaded = await listLoaded();
     assert.equal(compiled.trim().split('\n').length, 1);
     await launch('busybox brief');
     const label = await host.run(`cat /proc/${(await read('brief')).status?.pid ?? 0}/attr/current`);
@@ -223,7 +223,7 @@ const loaded = await listLoaded();
       const readStop = async (name: string) =>
         (await inside(name, 'cat /root/stopped')).split('\n').map(Number);
       const [, webEnd = Infinity] = await readStop('web');
-const [dbBegin = 0, dbEnd] = await readStop('db');
+      const [dbBegin = 0, dbEnd] = await readStop('db');
       assert(
         webEnd <= dbBegin && dbEnd !== undefined,
         `web stopped at ${webEnd}, db from ${dbBegin} to ${dbEnd}`,

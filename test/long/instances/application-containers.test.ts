@@ -151,7 +151,7 @@ describe('long: application containers', function () {
     await assertServes('stays', 'one');
     assert.equal((await logOf('stays')).match(/^pid 1/gm)?.length, 2);
     const host = cluster().lab.member(Number(member.slice(1)));
-const before = await get('stays');
+    const before = await get('stays');
     await cluster().kill(host);
     assert.equal(
       (await cluster().onHost(host, ['busybox', 'wget', '-qO-', `http://${addressOf(before)}/`])).stdout,
@@ -164,7 +164,7 @@ const before = await get('stays');
 
   it('is updated when its tag moves, if it asks for that, and keeps its volume', async () => {
     const before = await get('stays');
-const follower = await get('follows');
+    const follower = await get('follows');
     await inside('follows', 'touch /scratch');
     await muster('image refresh web');
     assert.equal((await get('follows')).status?.pid, follower.status?.pid);

@@ -42,7 +42,7 @@ function repeat(most: number, write: () => string): string[] {
 function writeValue(depth = 0): string {
   return repeat(4, () => {
     const kind = random.between(0, 60);
-const name = random.pick(names);
+    const name = random.pick(names);
     if (kind === 0) return random.pick(risky);
     if (kind < 10) return random.pick(escapes);
     if (kind < 20) return random.pick([`$${name}`, `\${${name}}`]);
@@ -55,7 +55,7 @@ const name = random.pick(names);
 function writeEnvFile(): string {
   return repeat(5, () => {
     const name = random.pick(names);
-const quote = random.pick(['', '', '"', "'"]);
+    const quote = random.pick(['', '', '"', "'"]);
     const start = random.pick(['', '', ' ', 'export ', '# ']) + name;
     const value =
       random.pick(['=', '=', ' = ', ': ']) + quote + writeValue() + quote + random.pick(['', '', ' # c']);
@@ -121,7 +121,7 @@ async function askMuster(
 describe(`long: Compose files, compared with docker-compose (MUSTER_COMPOSE_SEED=${seed})`, function () {
   this.timeout(900_000);
   let program = '';
-let directory = '';
+  let directory = '';
   before(async () => {
     [program, directory] = [await provideCompose(), await mkdtemp(join(tmpdir(), 'muster-compose-'))];
   });
@@ -147,7 +147,7 @@ let directory = '';
       const text = JSON.stringify({ services: { a: service } });
       const files = { 'compose.yaml': text, '.env': writeEnvFile(), 'a.env': writeEnvFile() };
       const ours = await askMuster(text, files);
-const theirs = await askCompose(files);
+      const theirs = await askCompose(files);
       assert.deepEqual(ours, theirs, JSON.stringify({ round, files, ours, theirs }, undefined, 1));
       taken += Number(theirs !== undefined);
     }

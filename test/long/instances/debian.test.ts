@@ -63,7 +63,7 @@ describe('long: a Debian container with systemd', function () {
     'copy' | 'launch' | 'limit' | 'publish' | 'restore' | 'snapshot' | 'takeAway',
     () => Promise<unknown>
   >;
-  const inTurn = async (...lines: readonly string[]): Promise<void> => {
+  const withVolumeLock = async (...lines: readonly string[]): Promise<void> => {
     for (const line of lines) await muster(line);
   };
   const byCommand: Way = {
@@ -71,11 +71,12 @@ describe('long: a Debian container with systemd', function () {
     limit: () => muster('config set typed limits.memory=300MiB'),
     snapshot: () => muster('snapshot typed good'),
     restore: () => muster('restore typed good'),
-    publish: () => inTurn('publish typed/good --alias typed', 'launch typed typed-published --storage fast'),
-    copy: () => inTurn('copy typed typed-copy', 'start typed-copy'),
+    publish: () =>
+      withVolumeLock('publish typed/good --alias typed', 'launch typed typed-published --storage fast'),
+    copy: () => withVolumeLock('copy typed typed-copy', 'start typed-copy'),
     takeAway() {
       const file = path.join(cluster().directory, 'typed.tar');
-      return inTurn(`export typed ${file}`, `import ${file} typed-imported`, 'start typed-imported');
+      return withVolumeLock(`export typed ${file}`, `import ${file} typed-imported`, 'start typed-imported');
     },
   };
   const byYaml: Way = {

@@ -10,7 +10,12 @@ import { eventually } from '../../support/eventually.ts';
 import { launchBusyMachine } from '../../support/workloads/busy-machine.ts';
 import { buildInstance } from '../../support/workloads/instances.ts';
 import { bootMs, driveMachine, importMachineImage } from '../../support/workloads/machines.ts';
-import { assertNeverTwice, letIn, readReceivedBytes, untilStates } from '../../support/workloads/replication.ts';
+import {
+  assertNeverTwice,
+  letIn,
+  readReceivedBytes,
+  untilStates,
+} from '../../support/workloads/replication.ts';
 
 describe('long: a virtual machine goes to a linked cluster', function () {
   this.timeout(2 * bootMs);
@@ -19,7 +24,7 @@ describe('long: a virtual machine goes to a linked cluster', function () {
     b: { name: 'xvmb', subnet: 101, members: 1 },
   });
   const inA = driveMachine(() => open().a, 'vm');
-const inB = driveMachine(() => open().b, 'vm');
+  const inB = driveMachine(() => open().b, 'vm');
 
   it('moves by a restart', async () => {
     const { a, b } = open();

@@ -92,7 +92,7 @@ describe('links between two clusters of three members', function () {
   it('ends the shell of a link that is revoked, and not that of the other', async () => {
     const { a, b } = both();
     const kept = await openShell(endpointOf(a, 'b'), 'web');
-const revoked = await openShell(endpointOf(a, 'second'), 'web');
+    const revoked = await openShell(endpointOf(a, 'second'), 'web');
     assert.equal(await revoked.echo('before'), 'before');
     await muster(b, 'cluster link delete second');
     await assert.rejects(revoked.ended, /the connection was lost/);

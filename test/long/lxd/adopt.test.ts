@@ -131,7 +131,7 @@ for (const kind of ['lxd', 'incus'] as const) {
       };
       await insideOld('DB', 'dd if=/dev/urandom of=/data/table bs=1M count=1 2>&-');
       const before = await usedBytes();
-const sum = await insideOld('DB', 'md5sum /big /data/table');
+      const sum = await insideOld('DB', 'md5sum /big /data/table');
       assert.match(await adopt('take DB --grant-host-access'), /DB: adopted without copying/);
       assert((await usedBytes()) - before < (bigMegabytes / 5) * 1024 ** 2);
       assert.equal(await inside('db', 'md5sum /big /data/table'), sum);

@@ -23,7 +23,7 @@ describe('long: lxc against LXD and against Muster', function () {
 
   before(async () => {
     const member = cluster().lab.member(1);
-const { directory } = cluster();
+    const { directory } = cluster();
     const old = (held.old = await startOldDaemon('lxd', member));
     await enableCluster(old);
     await old.client('storage', 'create', 'lxdpool', 'dir');

@@ -218,7 +218,7 @@ describe("long: other clients of LXD's API", function () {
 
   it('pylxd does the same over HTTPS, after it has presented a token', async () => {
     const cert = fileOf('py.crt');
-const key = fileOf('py.key');
+    const key = fileOf('py.key');
     await run(
       'openssl',
       ...'req -x509 -newkey rsa:2048 -nodes -subj /CN=py'.split(' '),

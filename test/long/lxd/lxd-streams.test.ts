@@ -60,7 +60,7 @@ describe("long: exec, files, backups and the guest socket of LXD's API", functio
 
   it('exports a volume, and imports it with its files', async () => {
     const volume = 'lxc storage volume';
-const pool = await run('lxc profile device get default root pool');
+    const pool = await run('lxc profile device get default root pool');
     await run(`${volume} create ${pool} saved; ${volume} attach ${pool} saved near saved /saved`);
     await run(
       `lxc exec near -- sh -c "echo kept >/saved/mark"; ${volume} export -q ${pool} saved saved.tar.gz`,
@@ -162,8 +162,8 @@ const pool = await run('lxc profile device get default root pool');
     /** Returns the status code of an SFTP MKDIR. */
     const mkdirAs = async (user: string, sftp: string, name: string): Promise<number> => {
       const stdin = new PassThrough();
-const stdout = new PassThrough();
-const stderr = new PassThrough().resume();
+      const stdout = new PassThrough();
+      const stderr = new PassThrough().resume();
       const program = await runRemote(
         { ...endpoint, extraHeaders: { 'impersonate-user': user } },
         `${musterPath}/namespaces/default/instances/${name}/files?stdin=true&sftp=${sftp}`,

@@ -8,7 +8,12 @@ import { eventually } from '../../support/eventually.ts';
 import { furnish, mountBtrfs } from '../../support/old-hosts/furnish.ts';
 import { startLxdCluster } from '../../support/old-hosts/lxd-cluster.ts';
 import { startOldDaemon, type OldDaemon } from '../../support/old-hosts/old-daemon.ts';
-import { applyImage, applyInstances, assertAnswers, listInstances } from '../../support/workloads/instances.ts';
+import {
+  applyImage,
+  applyInstances,
+  assertAnswers,
+  listInstances,
+} from '../../support/workloads/instances.ts';
 
 describe('long: LXD and Incus on the hosts of a cluster', function () {
   this.timeout(400_000);

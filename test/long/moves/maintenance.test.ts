@@ -10,14 +10,14 @@ import { watchFewestRunning } from '../../support/observers/watch-fewest.ts';
 import { readWhereabouts } from '../../support/observers/whereabouts.ts';
 import { applyImage, buildInstance, buildList, listInstances } from '../../support/workloads/instances.ts';
 
-const patienceMs = 300_000;
+const waitLimitMs = 300_000;
 
 describe('long: evacuation, restore and rebalancing', function () {
-  this.timeout(3 * patienceMs);
+  this.timeout(3 * waitLimitMs);
   const cluster = useTestCluster({ name: 'maint', subnet: 125, members: 3, prepare: applyImage });
   const { muster, refused, inside } = usePrompt(cluster);
   const kubectl = (line: string, member = 1) =>
-    cluster().kubectl(line.split(' '), { member, timeoutMs: patienceMs });
+    cluster().kubectl(line.split(' '), { member, timeoutMs: waitLimitMs });
   const patch = (what: string, spec: object) =>
     kubectl(`patch ${what} --type=merge -p ${JSON.stringify({ spec })}`);
   const apply = (kind: string, name: string, spec: object) =>
@@ -27,14 +27,14 @@ describe('long: evacuation, restore and rebalancing', function () {
       .toSorted()
       .join();
   const becomes = (wanted: RegExp) =>
-    eventually(String(wanted), patienceMs, async () => assert.match(await readPlaces(), wanted));
+    eventually(String(wanted), waitLimitMs, async () => assert.match(await readPlaces(), wanted));
   const waitForState = (name: string, state: string, member = 1) =>
-    eventually(`${name} ${state}`, patienceMs, async () => {
+    eventually(`${name} ${state}`, waitLimitMs, async () => {
       const { status } = await cluster().get(members, name, { member });
       assert.equal(status?.state, state, JSON.stringify(status?.evacuation));
     });
   const waitForVoters = () =>
-    eventually('three voters', patienceMs, async () => {
+    eventually('three voters', waitLimitMs, async () => {
       const all = await cluster().list(members);
       assert.ok(all.every(({ status }) => status?.databaseRole === 'voter' && status.state === 'Online'));
     });
@@ -133,11 +133,11 @@ describe('long: evacuation, restore and rebalancing', function () {
   it('moves the instances back if the member is restored during its evacuation', async () => {
     await launch(3);
     await patch('member n3', { evacuated: true });
-    await eventually('a move', patienceMs, async () =>
+    await eventually('a move', waitLimitMs, async () =>
       assert.ok((await listInstances(cluster())).some(({ status }) => status?.evacuation !== undefined)),
     );
     await patch('member n3', { evacuated: false });
-    await eventually('its end', patienceMs, async () => {
+    await eventually('its end', waitLimitMs, async () => {
       for (const { status } of await listInstances(cluster()))
         assert.equal(status?.evacuation ?? status?.move, undefined);
     });
@@ -182,7 +182,7 @@ describe('long: evacuation, restore and rebalancing', function () {
     await patch('member n4', { evacuated: true });
     const countLeft = async () =>
       (await listInstances(cluster(), 4)).filter(({ status }) => status?.member === 'n4').length;
-    await eventually('the first arrival', patienceMs, async () => assert.ok((await countLeft()) < 20));
+    await eventually('the first arrival', waitLimitMs, async () => assert.ok((await countLeft()) < 20));
     const leader =
       (await cluster().list(members)).findIndex(
         ({ status }) => status?.roles?.includes('database-leader') === true,

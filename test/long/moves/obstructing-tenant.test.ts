@@ -11,10 +11,10 @@ import { launchHealable, runningOn, turnHealingOn, untilHeld } from '../../suppo
 import { buildInstance, waitUntilReady } from '../../support/workloads/instances.ts';
 import { runInside } from '../../support/workloads/moves.ts';
 
-const patienceMs = 60_000;
+const waitLimitMs = 60_000;
 
 describe('long: a tenant that gets in the way of evacuation and healing', function () {
-  this.timeout(5 * patienceMs);
+  this.timeout(5 * waitLimitMs);
   const open = useTestCluster({ name: 'obstr', subnet: 223, members: 3, prepare: turnHealingOn });
   let tenant: Tenant;
   const change = (name: string, patch: object) =>
@@ -24,12 +24,12 @@ describe('long: a tenant that gets in the way of evacuation and healing', functi
   const setMember = (spec: object) =>
     open().kubectl(['patch', 'member', 'n3', '--type=merge', '-p', JSON.stringify({ spec })]);
   const until = (name: string, isSo: (status: InstanceStatus) => boolean) =>
-    eventually(`${name} with ${isSo.toString()}`, patienceMs, async () => {
+    eventually(`${name} with ${isSo.toString()}`, waitLimitMs, async () => {
       const { status = {} } = await open().get(instances, name);
       assert(isSo(status), JSON.stringify(status));
     });
   const untilMember = (state: string) =>
-    eventually(`n3 ${state}`, patienceMs, async () => {
+    eventually(`n3 ${state}`, waitLimitMs, async () => {
       const { status } = await open().get(members, 'n3');
       assert.equal(status?.state, state, JSON.stringify(status?.evacuation));
     });

@@ -3,7 +3,13 @@ import { readFile, rm, writeFile } from 'node:fs/promises';
 import { runMusterd } from '../../../scripts/lab/member-process.ts';
 import { runCommand, tryCommand } from '../../../scripts/lab/run-command.ts';
 import { describeNetwork } from '../../../scripts/lab/spec.ts';
-import { clusters, instances, members, networkPorts, networks } from '../../../src/api/generated/resources.ts';
+import {
+  clusters,
+  instances,
+  members,
+  networkPorts,
+  networks,
+} from '../../../src/api/generated/resources.ts';
 import { ovnDatabases, type OvnDatabase } from '../../../src/api/network/ovn.ts';
 import { parseKey } from '../../../src/api/resource.ts';
 import {
@@ -117,7 +123,7 @@ describe('long: networks of type ovn on three members', function () {
 
     it('blocks spoofed source addresses, unless they are routed to the NIC or it is unfiltered', async () => {
       const c3 = await enterGuest(cluster(), 'c3');
-const target = await address('c1');
+      const target = await address('c1');
       await runIn(c3, 'ip addr add 10.201.0.2/32 dev eth0; ip addr add 10.202.0.5/32 dev lo');
       await untilReaches('c1', '10.202.0.5');
       assert.equal(await reaches('c3', `-I10.201.0.2 ${target}`), false);
@@ -160,7 +166,7 @@ const target = await address('c1');
     it('continues while no musterd runs', async () => {
       const { lab } = cluster();
       const c1 = await enterGuest(cluster(), 'c1');
-const target = await address('c2');
+      const target = await address('c2');
       const pids = () =>
         Promise.all(['vswitchd', 'controller', 'northbound', 'northd'].map((daemon) => pidOf(1, daemon)));
       const before = await pids();

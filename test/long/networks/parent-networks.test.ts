@@ -116,7 +116,7 @@ describe('long: networks on the members’ own interfaces', function () {
     await importMachineImage(cluster());
     const vm = driveMachine(cluster, 'vm');
     const beside = 'fd95::110';
-const behind = addressOn(202);
+    const behind = addressOn(202);
     await cluster().apply(
       buildInstance('vm', {
         type: 'virtual-machine',

@@ -104,11 +104,11 @@ describe('long: three members go from the package of the release before to this 
   it('stops no instance, loses no write, and fails no request beyond a retry', async () => {
     for (const host of hosts) assert.equal(await readMember(host), `Online ${await readVersionOf(previous)}`);
     const containers = await Promise.all(hosts.map(describeContainers));
-const level = await readLevel();
+    const level = await readLevel();
     for (const one of containers) assert.match(one, /^\d+ \d+\n$/);
     const end = new AbortController();
     const begin = (request: Load['request']): Promise<LoadReport> =>
-      pollApi(servers, { request, patienceMs: 30_000 }, end.signal);
+      pollApi(servers, { request, waitLimitMs: 30_000 }, end.signal);
     const loads = Promise.all([begin(write), begin(list), begin(exec)]);
     try {
       // The leader last: until then new members live with the kinds and roles of the old release.

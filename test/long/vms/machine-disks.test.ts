@@ -236,7 +236,7 @@ describe('long: disks, directories and ports of virtual machines', function () {
 
   it('keeps QEMU, swtpm and virtiofsd while musterd is killed', async () => {
     const before = await listProcesses();
-const directory = await directoryOf('files');
+    const directory = await directoryOf('files');
     assert(before.some(({ name }) => name === 'swtpm'));
     await vm.sh(
       '(setsid sh -c "until [ -e /srv/ask ]; do sleep 1; done; touch /srv/answer" </dev/null >/dev/null 2>&1 &); sleep 1',
@@ -258,7 +258,7 @@ const directory = await directoryOf('files');
 
   it('leaves nothing of a killed QEMU, and starts again with each disk in its slot', async () => {
     const before = await listProcesses();
-const pid = await readPid();
+    const pid = await readPid();
     process.kill(pid, 'SIGKILL');
     await untilGone(before);
     await vm.until('runs again', (status) => (status.pid ?? pid) !== pid);

@@ -110,7 +110,7 @@ async function countWrites(directory: string): Promise<number> {
   const device = await runCommand('mountpoint', ['--fs-devno', directory]);
   const fields = (await readFile(`/sys/dev/block/${device.trim()}/stat`, 'utf8')).trim().split(/\s+/);
   const writes = Number(fields[4]);
-const inFlight = Number(fields[8]);
+  const inFlight = Number(fields[8]);
   assert.equal(inFlight, 0, 'requests in flight');
   return writes;
 }

@@ -28,7 +28,7 @@ export async function delayPackets(spec: LabSpec, delay: Delay): Promise<AsyncDi
   const { from, to, delayMs, jitterMs } = delay;
   const hub = describeHub(spec);
   const near = `${from.name}-near`;
-const far = `${from.name}-far`;
+  const far = `${from.name}-far`;
   const sockets = path.join(spec.directory, `${from.name}.vde`);
   await using stack = new AsyncDisposableStack();
   stack.defer(() => rm(sockets, { recursive: true, force: true }));

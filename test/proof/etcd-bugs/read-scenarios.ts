@@ -26,7 +26,7 @@ export async function readsAcrossLeaderChange(cluster: ConsensusCluster): Promis
     for (let round = 1; round <= 4; round += 1) {
       await delay(250);
       const leader = await cluster.leader();
-const follower = await cluster.follower();
+      const follower = await cluster.follower();
       const signal = AbortSignal.timeout(5_000);
       await leader.consensus.membership.transferLeadership(follower.self.name, signal);
     }

@@ -4,7 +4,7 @@ import { describeError } from '../../../src/base/describe-error.ts';
 
 export interface Load {
   /** How long a request may take with its retries. */
-  readonly patienceMs: number;
+  readonly waitLimitMs: number;
   readonly request: (server: string, number: number) => Promise<unknown>;
 }
 
@@ -41,7 +41,7 @@ export async function pollApi(
       const problem = await load.request(server, report.requestCount).then(() => undefined, describeError);
       report.maxRetries = Math.max(report.maxRetries, retries);
       if (problem === undefined) break;
-      const isLate = performance.now() - startMs > load.patienceMs;
+      const isLate = performance.now() - startMs > load.waitLimitMs;
       (isLate ? report.failed : report.retried).push(problem);
       if (isLate) break;
       await delay(retryMs);

@@ -14,7 +14,7 @@ export interface OpenShell {
 /** A `cat` in an instance of the default namespace, over one connection that stays. */
 export async function openShell(endpoint: ApiEndpoint, instance: string): Promise<OpenShell> {
   const stdin = new PassThrough();
-const stdout = new PassThrough();
+  const stdout = new PassThrough();
   const path = `/apis/muster.dev/v1alpha1/namespaces/default/instances/${instance}/exec?command=cat&stdin=true&stdout=true`;
   const { ended } = await runRemote(endpoint, path, { stdin, stdout, stderr: stdout });
   return {

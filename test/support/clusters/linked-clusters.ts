@@ -35,7 +35,7 @@ export interface LinkedClustersOptions {
 /** Registers mocha's hooks for two real clusters that reach each other, with a bidirectional link that is active. */
 export function useLinkedClusters(options: LinkedClustersOptions): () => LinkedClusters {
   const a = useTestCluster(options.a);
-const b = useTestCluster(options.b);
+  const b = useTestCluster(options.b);
   before(async () => {
     await wireClusters(a(), b());
     if (options.isLinked === false) return;
@@ -53,7 +53,7 @@ const b = useTestCluster(options.b);
 export async function wireClusters(a: TestCluster, b: TestCluster): Promise<void> {
   const ip = (line: string) => runCommand('ip', line.split(' '));
   const hubOfA = describeHub(a.lab.spec);
-const hubOfB = describeHub(b.lab.spec);
+  const hubOfB = describeHub(b.lab.spec);
   await ip(`-n ${hubOfA.namespace} link add other type veth peer name other netns ${hubOfB.namespace}`);
   for (const { namespace, bridge } of [hubOfA, hubOfB]) {
     await ip(`-n ${namespace} link set other master ${bridge}`);

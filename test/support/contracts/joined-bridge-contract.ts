@@ -54,7 +54,7 @@ export function describeJoinedBridge(
       for (const [index, host] of lab.hosts.entries()) {
         assert.deepEqual(await host.plan(network), []);
         const id = `c${index + 1}`;
-const ipv4Address = `10.9.0.1${index + 1}`;
+        const ipv4Address = `10.9.0.1${index + 1}`;
         await host.plug(network, {
           id,
           ipv4Address,

@@ -219,7 +219,7 @@ export function describeStorageDriver(name: string, open: () => StorageWorld): v
 
     it('keeps the content that a rebuild or a restore replaces, also if the step is repeated', async () => {
       const keepAs = 'default_web_kept';
-const again = 'default_web_again';
+      const again = 'default_web_again';
       const from = { kind: 'image', digest, image: open().image } as const;
       const rebuild = { action: 'rebuildVolume', volume: web, from, keepAs } as const;
       const restore = { action: 'restoreSnapshot', volume: web, snapshot: 'first', keepAs: again } as const;
@@ -246,7 +246,7 @@ const again = 'default_web_again';
 
     it('swaps two volumes by renaming, and leaves the snapshots with the name', async () => {
       const item = 'default_web_2';
-const former = 'default_web_3';
+      const former = 'default_web_3';
       // CephFS keeps snapshots inside their volume, so a swap is not used there.
       const leavesSnapshots = open().driver.name !== 'cephfs';
       await apply(createVolume(item));
@@ -266,7 +266,7 @@ const former = 'default_web_3';
     it('measures a volume, and reports when the space of its deletion is released', async () => {
       const { driver, pool } = open();
       const large = 'default_large_1';
-const bytes = 24 * 1024 ** 2;
+      const bytes = 24 * 1024 ** 2;
       const readUsed = async () => (
         await apply({ action: 'releaseSpace' }),
         (await driver.measure(pool, signal)).usedBytes

@@ -87,7 +87,7 @@ export function describeStoreContract(open: () => StoreUnderTest): void {
   it('commits all operations of a transaction at one revision, or none', async () => {
     const { store, prefix } = open();
     const a = `${prefix}all/a`;
-const b = `${prefix}all/b`;
+    const b = `${prefix}all/b`;
     const revision = await mustCommit(store, [put(a, '1'), put(b, '2')]);
     assert.deepEqual([store.get(a)?.revision, store.get(b)?.revision], [revision, revision]);
     const conflict = await commitTo(store, [put(a, '3'), remove(b)], [{ key: b, revision: 0 }]);

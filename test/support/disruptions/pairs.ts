@@ -139,7 +139,7 @@ async function runPair(
   restoreMember: () => Promise<unknown>,
 ): Promise<void> {
   const first = get(firstName);
-const second = get(secondName);
+  const second = get(secondName);
   const ended = new AbortController();
   let later: Promise<string | undefined> | undefined;
   const start = (): void => void (later = findRefusal(second, subject));

@@ -37,7 +37,7 @@ export function checkGrammar(text: string): readonly string[] {
 function descend(program: Command, words: readonly string[]) {
   let command = program;
   const operands: string[] = [];
-const unknownFlags: string[] = [];
+  const unknownFlags: string[] = [];
   const rest = words.values();
   for (const word of rest) {
     if (word === '--') break;

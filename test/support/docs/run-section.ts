@@ -25,7 +25,7 @@ export async function runSection(
   const steps = page.steps.filter(({ line }) => line > first && (next < 0 || line <= next));
   assert(first > 0 && steps.length > 0, `${file} has no commands below "${heading}"`);
   const bin = path.join(terminal.directory, 'bin');
-const log = path.join(terminal.directory, 'muster.log');
+  const log = path.join(terminal.directory, 'muster.log');
   await mkdir(bin, { recursive: true });
   const script = `#!/bin/bash\nexec ${muster.map((word) => `'${word}'`).join(' ')} "$@" 2> >(tee -a '${log}' >&2)\n`;
   await writeFile(path.join(bin, 'muster'), script, { mode: 0o755 });

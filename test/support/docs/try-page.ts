@@ -71,7 +71,7 @@ function findNeed(file: string, need: string): (stage: Stage) => Promise<void> {
 
 async function furnishPrompt({ directory, lab }: TestCluster) {
   const reader = path.join(directory, 'reader');
-const bin = path.join(directory, 'bin');
+  const bin = path.join(directory, 'bin');
   await Promise.all([mkdir(reader), mkdir(bin)]);
   // The bundles may be older than the sources.
   const programs = {

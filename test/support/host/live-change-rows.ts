@@ -49,7 +49,7 @@ const ofResources = (...steps: InstanceResources[]): Row => steps.map((resources
 /** `share` is a granted host directory with the directories `a` and `b`, and `block` a granted block device. */
 export function listRows(share: string, block: string) {
   const a = `${share}/a`;
-const b = `${share}/b`;
+  const b = `${share}/b`;
   const devices: Record<InstanceDevice['type'], Excuse | Row> = {
     none: ofDevices({ eth0: { type: 'none' } }),
     disk: ofDevices(

@@ -65,7 +65,7 @@ export async function openParentLab(host: Host, image: VolumeImage, run: (script
     /** One pass of the network's agent. */
     async keep(network: Network, ...nicInfos: readonly ResolvedNic[]): Promise<void> {
       const driver = driverOf(network);
-const spec = buildNetworkSpec(network, 'm1');
+      const spec = buildNetworkSpec(network, 'm1');
       const observed = await driver.observe(spec, signal);
       const hosts = nicInfos.map((nic) => nic.host);
       for (const step of [

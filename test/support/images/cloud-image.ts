@@ -9,7 +9,7 @@ const directory = path.join(import.meta.dirname, '..', '..', '..', 'build', 'ima
 const rootId = '0b7c1a52-6e0d-4c53-9d0e-3f5a8c1e7a01';
 const espId = '0b7c1a52-6e0d-4c53-9d0e-3f5a8c1e7a15';
 // For an emulated CPU on a busy host.
-const patience = 'no_timer_check cryptomgr.notests systemd.default_timeout_start_sec=900';
+const waitLimit = 'no_timer_check cryptomgr.notests systemd.default_timeout_start_sec=900';
 
 const script = `
 cd "$0/root"
@@ -35,7 +35,7 @@ END
 cat > boot/grub/grub.cfg <<END
 set timeout=0
 menuentry Debian {
-  linux /$(ls boot/vmlinuz-*) root=PARTUUID=${rootId} ro console=ttyS0,115200 ${patience}
+  linux /$(ls boot/vmlinuz-*) root=PARTUUID=${rootId} ro console=ttyS0,115200 ${waitLimit}
   initrd /$(ls boot/initrd.img-*)
 }
 END

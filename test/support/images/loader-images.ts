@@ -89,7 +89,7 @@ mke2fs -qF -t ext4 -E offset=$((49 << 20)) -d rootfs bios.raw 64M
 /** busybox on a disk that only a BIOS can boot, with drivers for 9p and SATA. Returns a raw disk in the directory. */
 export async function buildBiosGuestWithLoader(directory: string): Promise<string> {
   const rootfs = path.join(directory, 'rootfs');
-const boot = path.join(directory, 'boot');
+  const boot = path.join(directory, 'boot');
   await mkdir(rootfs);
   await fillRootfs(rootfs);
   await cp(path.join(root, 'images', 'busybox-machine'), rootfs, { recursive: true });

@@ -10,7 +10,7 @@ export async function measureStall<T>(
     return (user + system) / 1_000;
   };
   let longestMs = 0;
-let lastMs = readMs();
+  let lastMs = readMs();
   const noteTurn = (): void => {
     const nowMs = readMs();
     [longestMs, lastMs] = [Math.max(longestMs, nowMs - lastMs), nowMs];

@@ -73,7 +73,7 @@ export async function addNfsPools(
   mountOptions: readonly string[] = [],
 ): Promise<ReturnType<NfsCluster['server']>> {
   const address = `${describeNetwork(cluster.lab.spec)}.1`;
-const port = await findFreePort();
+  const port = await findFreePort();
   const ganesha = await startGanesha({ directory: directory, address, port, leaseSeconds });
   const server = stack.adopt({ ...ganesha, address, port }, (one) => one.stop());
   const spec = {

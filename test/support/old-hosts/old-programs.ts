@@ -25,7 +25,7 @@ export function findOldPrograms(kind: OldKind): OldPrograms {
   if (!existsSync(needed)) throw new Error(`${needed} is missing: run "sh scripts/setup long"`);
   if (kind === 'lxd') {
     const daemon = path.join(home, 'lxd');
-const client = path.join(home, 'lxc');
+    const client = path.join(home, 'lxc');
     return { tree: '', daemon, clientName: 'lxc', client: [client], variablePrefix: 'LXD' };
   }
   const [loader = ''] = globSync(`${home}/usr/lib/*-linux-gnu/ld-linux*`);

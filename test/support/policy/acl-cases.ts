@@ -1,6 +1,6 @@
 import { buildAcl, buildAddressSet, type Player, type PolicyObjects } from './cast.ts';
 
-export type Fate = 'dropped' | 'passes' | 'rejected';
+export type PredictedOutcome = 'dropped' | 'passes' | 'rejected';
 export type Party = Player | 'outside';
 
 /** `passes` means that the answer came back, too. */
@@ -10,7 +10,7 @@ export interface AclCase {
   readonly family: 4 | 6;
   readonly protocol: 'ping' | 'tcp' | 'udp';
   readonly port: number;
-  readonly want: Fate;
+  readonly want: PredictedOutcome;
 }
 
 /** No scene gives the results of the one before it, so that nobody passes by being late. */
@@ -24,7 +24,7 @@ export const servedPorts = [22, 80, 5432, 7999, 8000, 8010, 8011];
 
 type What = `${'tcp' | 'udp'}${'' | '6'}/${number}` | 'ping' | 'ping6';
 
-function cases(...rows: readonly (readonly [Party, Party, What, Fate])[]): readonly AclCase[] {
+function cases(...rows: readonly (readonly [Party, Party, What, PredictedOutcome])[]): readonly AclCase[] {
   return rows.map(([from, to, what, want]) => ({
     from,
     to,

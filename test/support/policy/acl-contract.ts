@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { aclScenes, type AclCase, type Fate } from './acl-cases.ts';
+import { aclScenes, type AclCase, type PredictedOutcome } from './acl-cases.ts';
 import { cast, outside, type PolicyObjects } from './cast.ts';
 
 /** A network with the cast on it. */
@@ -7,7 +7,7 @@ export interface AclBench {
   /** In the place of all that was applied before. It may come into force a little later. */
   apply(objects: PolicyObjects): Promise<void>;
   /** Several run at a time. `startProber` does it on real networks. */
-  probe(one: AclCase, address: string): Promise<Fate | 'leaked'>;
+  probe(one: AclCase, address: string): Promise<PredictedOutcome | 'leaked'>;
 }
 
 /** Declares a test for each case of the table. All cases of a scene have to hold in one and the same round. */

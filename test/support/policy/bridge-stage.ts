@@ -114,7 +114,7 @@ export class BridgeStage {
         },
       };
       const directory = join(this.#directory, member);
-const portsDirectory = join(this.#directory, 'ports');
+      const portsDirectory = join(this.#directory, 'ports');
       this.#drivers.set(
         member,
         createBridgeDriver({ commands, clock: systemClock, directory, portsDirectory }),
@@ -180,7 +180,7 @@ const portsDirectory = join(this.#directory, 'ports');
       [ ! -d /proc/sys/net/bridge ] || echo 0 | tee /proc/sys/net/bridge/bridge-nf-call-*`,
     );
     const driver = this.#drivers.get(member);
-const network = this.#spec(member);
+    const network = this.#spec(member);
     for (const piece of driver?.render(network) ?? [])
       await driver?.apply(network, { action: 'putPiece', piece, network }, signal);
   }

@@ -32,8 +32,8 @@ export const outside = { ipv4: '198.51.100.9', ipv6: '2001:db8:100::9' } as cons
 
 function play(namespace: string, labels: Record<string, string>, member: number, host: number) {
   const ipv4 = `10.77.0.${host}`;
-const ipv6 = `fd77::${host}`;
-const hwaddr = `02:00:00:00:00:${host}`;
+  const ipv6 = `fd77::${host}`;
+  const hwaddr = `02:00:00:00:00:${host}`;
   return { namespace, labels, member, ipv4, ipv6, hwaddr, linkLocal: `fe80::ff:fe00:${host}` };
 }
 

@@ -3,7 +3,7 @@ import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
-import { servedPorts, type AclCase, type Fate } from './acl-cases.ts';
+import { servedPorts, type AclCase, type PredictedOutcome } from './acl-cases.ts';
 
 export interface Attempt extends Pick<AclCase, 'port' | 'protocol'> {
   readonly address: string;
@@ -18,7 +18,7 @@ export interface ProberQuestion extends Attempt {
 }
 
 export interface ProbeResult {
-  readonly fate: Fate;
+  readonly fate: PredictedOutcome;
   /** Who answered, and the address that it took the client for. */
   readonly answer?: string;
 }
@@ -63,7 +63,11 @@ export async function startProber(name: string, enter: readonly string[], waitMs
 }
 
 /** `leaked`: no answer came, yet the packet has arrived. */
-export async function probeBetween(from: Prober, to: Prober, attempt: Attempt): Promise<Fate | 'leaked'> {
+export async function probeBetween(
+  from: Prober,
+  to: Prober,
+  attempt: Attempt,
+): Promise<PredictedOutcome | 'leaked'> {
   const id = randomUUID();
   const { fate } = await from.attempt(attempt, id);
   return fate !== 'passes' && (await to.hasHeard(id)) ? 'leaked' : fate;

@@ -27,8 +27,8 @@ export async function startFaultyBucket(directory: string, address: string): Pro
     throw new Error(`${program} is missing: put micromamba on the PATH, and run "sh scripts/setup full"`);
   await using stack = new AsyncDisposableStack();
   const user = 'backups';
-const password = 'not-much-of-a-secret';
-const port = await findFreePort();
+  const password = 'not-much-of-a-secret';
+  const port = await findFreePort();
   await mkdir(path.join(directory, 'backups'), { recursive: true });
   const env = {
     PATH: process.env['PATH'],

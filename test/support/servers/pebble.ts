@@ -123,7 +123,7 @@ export async function fetchFingerprint(
 
 export async function createServerCertificate(ip: string) {
   const keyPem = createPrivateKeyPem();
-const key = createPrivateKeyPem();
+  const key = createPrivateKeyPem();
   const caPem = await createAuthority('pebble', keyPem, Date.now());
   const request = { name: 'pebble', hosts: [ip], publicKeyPem: publicKeyPemOf(key) };
   return { caPem, key, cert: await signMemberCertificate({ certPem: caPem, keyPem }, request, Date.now()) };

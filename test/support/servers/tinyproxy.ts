@@ -24,8 +24,8 @@ export async function startTinyproxy(options: TinyproxyOptions = {}): Promise<Ti
   const { address = '127.0.0.1', login, hosts = '' } = options;
   const directory = await mkdtemp(join(tmpdir(), 'tinyproxy-'));
   const log = join(directory, 'log');
-const config = join(directory, 'config');
-const hostsFile = join(directory, 'hosts');
+  const config = join(directory, 'config');
+  const hostsFile = join(directory, 'hosts');
   const port = await findFreePort();
   const lines = [`Port ${port}`, `Listen ${address}`, `LogFile "${log}"`, 'LogLevel Info', 'Timeout 60'];
   if (login !== undefined) lines.push(`BasicAuth ${login.username} ${login.password}`);

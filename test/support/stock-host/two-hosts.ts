@@ -27,7 +27,7 @@ export interface TwoHosts {
  */
 export function useTwoHosts({ name, subnet }: Pick<TestClusterOptions, 'name' | 'subnet'>): TwoHosts {
   const newer = new StockHost(`${name}-new`);
-const older = new StockHost(`${name}-old`);
+  const older = new StockHost(`${name}-old`);
   // Before the cluster's own hook, because the hosts use its network and its NFS server.
   after(() => Promise.all([newer.remove(), older.remove()]));
   // Debian 12's Ganesha gives a wrong answer to READ_PLUS of NFS 4.2, which Linux sends since 6.6.

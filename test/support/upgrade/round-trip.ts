@@ -45,7 +45,7 @@ async function findReleases(): Promise<Record<'current' | 'previous', Release>> 
     return { current, previous: { ...current, musterd } };
   }
   const muster = path.join(tree, 'build/bin/muster');
-const musterd = path.join(tree, 'build/bin/musterd');
+  const musterd = path.join(tree, 'build/bin/musterd');
   return { current, previous: { version: await readVersionOf(tree), muster: [muster], musterd: [musterd] } };
 }
 

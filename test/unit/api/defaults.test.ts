@@ -64,7 +64,7 @@ describe('api/defaults', () => {
     assert.deepEqual([wantsRunning({}), wantsRunning({ running: false })], [true, false]);
   });
 
-  it("fills in the defaults of a network around the set fields", () => {
+  it('fills in the defaults of a network around the set fields', () => {
     const settings = networkSettings(buildNetwork({ type: 'bridge', ipv4: { nat: false } }));
     assert.deepEqual(settings, {
       bridge: {

@@ -116,7 +116,7 @@ describe('backup: which one is read', () => {
 describe('backup: what it has to hold', () => {
   const devices = { data: { type: 'disk', disk: { path: '/data', volume: 'rows' } } } as const;
   const labels = { tier: 'db' };
-const status = { imageDigest: 'none' };
+  const status = { imageDigest: 'none' };
   const objects = {
     profiles: [],
     instances: [

@@ -6,8 +6,8 @@ import { FakeClock } from '../../support/fake-clock.ts';
 describe('backup: a directory that does not answer', () => {
   it('probes a hanging directory only once for many runs, and uses it again when it is back', async () => {
     const clock = new FakeClock();
-const back = Promise.withResolvers<undefined>();
-const asked = [] as string[];
+    const back = Promise.withResolvers<undefined>();
+    const asked = [] as string[];
     const probe = createDirectoryProbe(clock, (directory) => {
       asked.push(directory);
       return back.promise;

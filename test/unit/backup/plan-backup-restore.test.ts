@@ -49,7 +49,7 @@ function plan(
 
 describe('operations: RestoreBackup', () => {
   const running = buildRestore('Running');
-const undoing = buildRestore('Running', 'Undoing', true);
+  const undoing = buildRestore('Running', 'Undoing', true);
   const cases: readonly (readonly [string, Parameters<typeof plan>, RegExp])[] = [
     ['hides the message of a running restore', [running], /^wait: restoring$/],
     ['passes on a refusal', [buildRestore('Failed', 'Refused')], /^end: its own text$/],

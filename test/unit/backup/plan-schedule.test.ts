@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import type { BackupSchedule, BackupScheduleStatus } from '../../../src/api/generated/backup-schedule.ts';
 import { labelFormats } from '../../../src/backup/backup-index.ts';
 import { chooseFormat, planSchedule, reportRestored, reportRun } from '../../../src/backup/plan-schedule.ts';
-import { evaluateBackups } from '../../../src/cli/doctor/evaluate-upkeep.ts';
+import { evaluateBackups } from '../../../src/cli/doctor/evaluate-maintenance.ts';
 
 const at = (day: number, time = '12:00'): string => `2026-01-0${day}T${time}:00Z`;
 const nowMs = Date.parse(at(5));

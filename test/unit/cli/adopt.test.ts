@@ -4,9 +4,9 @@ import { configAsItWas, keepAndChange } from '../../../src/cli/adopt/kept-config
 import { locateOriginal, readIdBase } from '../../../src/cli/adopt/locate-original.ts';
 import { createNames, parseMapFlags } from '../../../src/cli/adopt/names.ts';
 import { planAdoption } from '../../../src/cli/adopt/plan-adoption.ts';
-import { listUnearnedSysctls, planHostAccess } from '../../../src/cli/adopt/plan-host-access.ts';
+import { listHostWideSysctls, planHostAccess } from '../../../src/cli/adopt/plan-host-access.ts';
 import type { Inventory, OldProject } from '../../../src/cli/adopt/read-inventory.ts';
-import { recallNames } from '../../../src/cli/adopt/recall-names.ts';
+import { recoverAdoptedNames } from '../../../src/cli/adopt/recover-names.ts';
 import type { LxdDevices, LxdInstance } from '../../../src/lxd/lxd-objects.ts';
 import type { ClusterApi } from '../../../src/runtime/cluster-api.ts';
 
@@ -151,7 +151,7 @@ describe('cli: planning an adoption', () => {
         { ...instance('b', {}), config: { ...sysctls, 'security.privileged': 'true' } },
       ],
     });
-    assert.deepEqual(instances.map(listUnearnedSysctls), [['vm.swappiness'], []]);
+    assert.deepEqual(instances.map(listHostWideSysctls), [['vm.swappiness'], []]);
     assert.deepEqual(instances.map(planHostAccess), [
       undefined,
       { instances: ['default/b'], sysctls: ['vm.swappiness'], privileged: true },
@@ -184,7 +184,7 @@ describe('cli: planning an adoption', () => {
     const connection = { clusterApi: { list } as unknown as ClusterApi, signal: AbortSignal.abort() }; // it only lists
     const inventory = { server, pools: [], groups: [], others: [], projects: [] };
     assert.deepEqual(
-      [...(await recallNames(connection, inventory, new Map()))],
+      [...(await recoverAdoptedNames(connection, inventory, new Map()))],
       [['instance/bank/web', 'front']],
     );
   });

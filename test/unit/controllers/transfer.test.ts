@@ -8,7 +8,7 @@ import { fetchDisks } from '../../../src/controllers/transfer/fetch-disks.ts';
 import { handOver, tidy } from '../../../src/controllers/transfer/hand-over.ts';
 import type { TransferContext } from '../../../src/controllers/transfer/transfer-context.ts';
 import { plan } from '../../../src/controllers/transfer/plan.ts';
-import { carryAlong, prepare } from '../../../src/controllers/transfer/prepare.ts';
+import { copyDependencies, prepare } from '../../../src/controllers/transfer/prepare.ts';
 import { Side } from '../../../src/controllers/transfer/side.ts';
 import { buildInstance, buildProfile, buildVolume, neverAborted } from '../../support/build-objects.ts';
 import { answerWith } from '../../support/controllers/answer-with.ts';
@@ -128,7 +128,7 @@ describe('controllers: a Transfer', () => {
     const created: unknown[] = [];
     const target = openSide([]);
     target.create = (_resource, one) => Promise.resolve(created.push(Reflect.get(one, 'spec')) as never); // the result is not read
-    await carryAlong(buildTransferContext(within, {}, openSide([held, profile]), target), held);
+    await copyDependencies(buildTransferContext(within, {}, openSide([held, profile]), target), held);
     assert.deepEqual(created, [{ devices: { eth0: { type: 'nic', nic: { network: 'lan' } } } }]);
   });
 

@@ -6,7 +6,7 @@ import { gunzipSync } from 'node:zlib';
 import { root } from '../../../scripts/root.ts';
 import { describeFields } from '../../../scripts/surface/read-surface.ts';
 import { ownFeatureLevels } from '../../../src/api/cluster/feature-level.ts';
-import { novelties } from '../../../src/apiserver/admission/feature-level.ts';
+import { gatedFields } from '../../../src/apiserver/admission/feature-level.ts';
 import { definitionPrefix } from '../../../src/apiserver/registry/storage-key.ts';
 import { readBackup } from '../../../src/consensus/backup/read-backup.ts';
 import { readCrds } from '../../../src/manifests/sync-definitions.ts';
@@ -90,7 +90,7 @@ describe('crds: compatibility with the previous release', function () {
       listFields(stored.map(({ value }): unknown => JSON.parse(Buffer.from(value).toString()))),
     );
     const added = listFields(await readCrds(path.join(root, 'crds'))).filter((field) => !known.has(field));
-    const refused = novelties
+    const refused = gatedFields
       .filter(([level]) => level === ownFeatureLevels.newest)
       .map(([, { kind }, ...steps]) => [kind, ...steps]);
     const covering = [...refused, ...Object.keys(harmless).map((field) => field.split('.'))];

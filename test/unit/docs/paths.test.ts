@@ -22,9 +22,14 @@ describe('docs', () => {
   }
 
   it('cites only existing tests on the page about maintenance', () => {
-    const quoted = [...read('docs/how-to/maintenance.md').matchAll(/\[([^\]]+)\]\(\.\.\/\.\.\/(test\/[^)]+)\)/g)];
+    const quoted = [
+      ...read('docs/how-to/maintenance.md').matchAll(/\[([^\]]+)\]\(\.\.\/\.\.\/(test\/[^)]+)\)/g),
+    ];
     const missing = quoted.filter(([, words = '', file = '']) => !read(file).includes(words));
     assert.notEqual(quoted.length, 0);
-    assert.deepEqual(missing.map(([link]) => link), []);
+    assert.deepEqual(
+      missing.map(([link]) => link),
+      [],
+    );
   });
 });

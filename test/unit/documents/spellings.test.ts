@@ -132,7 +132,7 @@ describe('documents: spellings of one document give one result', function () {
       choices,
       async (services, choose) => {
         const read = await compose(spell({ services }, choose));
-const clean = await compose(JSON.stringify({ services }));
+        const clean = await compose(JSON.stringify({ services }));
         assert.deepEqual(
           read.objects.map(({ kind }) => kind),
           ['Image', 'Instance', 'Instance'],

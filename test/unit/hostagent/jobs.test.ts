@@ -153,7 +153,7 @@ describe('hostagent/jobs', () => {
 
   it("starts a namespace's jobs a second apart on a shared host, unless the last one has ended", async () => {
     const clock = new FakeClock();
-const { signal } = new AbortController();
+    const { signal } = new AbortController();
     const jobs = createJobs({ maxAtOnce: 2, clock, isShared: () => true, signal });
     const begun: string[] = [];
     for (const on of ['red/short', 'red/a', 'red/b', 'red/c', 'blue/a'])

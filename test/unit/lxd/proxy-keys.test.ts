@@ -68,7 +68,7 @@ describe('lxd/translateProxyKeys', () => {
       return formatPlan(planAdoption({ inventory, nameOf: ({ name }) => name, borrowsBridges: false }));
     };
     const taken = await readPlan('http://ann:hunter2@squid:3128');
-const left = await readPlan('socks5://ann:hunter2@p');
+    const left = await readPlan('socks5://ann:hunter2@p');
     assert.match(taken, /spec.proxy .*\n.*"https":"http:\/\/squid:3128"/);
     assert.doesNotMatch(taken, /Not adopted/);
     assert.match(left, /Not adopted:\n.*server setting core.proxy_https/);

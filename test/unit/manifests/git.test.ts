@@ -4,7 +4,7 @@ import type { KubernetesObject } from '../../../src/api/meta.ts';
 import { compileKindSchema } from '../../../src/apiserver/schema/kind-schema.ts';
 import { formatDiagnostic } from '../../../src/documents/document-error.ts';
 import { findDrift } from '../../../src/manifests/git/find-drift.ts';
-import { isSpared } from '../../../src/manifests/git/list-pruned.ts';
+import { isExemptFromPruning } from '../../../src/manifests/git/list-pruned.ts';
 import { parseCommit } from '../../../src/manifests/git/parse-commit.ts';
 import { planCommit } from '../../../src/manifests/git/plan-commit.ts';
 import { listKinds } from '../../../src/manifests/kinds.ts';
@@ -33,7 +33,7 @@ describe('manifests/git', () => {
     for (const [prune, kind, desired, want] of cases) {
       it(`${want ? 'spares' : 'prunes'} a ${kind} that says ${desired ?? 'nothing'} under ${prune}`, () => {
         assert.equal(
-          isSpared({ prune }, build(kind, { annotations: { 'muster.dev/prune': desired } })),
+          isExemptFromPruning({ prune }, build(kind, { annotations: { 'muster.dev/prune': desired } })),
           want,
         );
       });
@@ -121,7 +121,7 @@ describe('manifests/git', () => {
 
     it('ignores a CRD with invalid names', async () => {
       const names = { kind: 'Thing', plural: 'things' };
-const versions = [{ name: 'v1', served: true }];
+      const versions = [{ name: 'v1', served: true }];
       const count = async (group: string, more: object = {}) =>
         (
           await plan([

@@ -4,7 +4,7 @@ import { mkdir, mkdtempDisposable, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { earliestNow, latestNow, systemClock } from '../../../src/base/clock.ts';
-import { openMemberClock } from '../../../src/membership/clock/clock-witnesses.ts';
+import { openMemberClock } from '../../../src/membership/clock/clock-references.ts';
 import { expectTime, findMajorityOffset } from '../../../src/membership/clock/judge-clock.ts';
 import { MemberClock } from '../../../src/membership/clock/member-clock.ts';
 import { FakeClock } from '../../support/fake-clock.ts';

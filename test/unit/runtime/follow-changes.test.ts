@@ -42,7 +42,7 @@ describe('followChanges', () => {
 
   it('ends one wait, and not the next, when any source changes', async () => {
     const first = buildSource();
-const second = buildSource();
+    const second = buildSource();
     const changes = followChanges([first.source, second.source], new FakeClock());
     const wait = changes.wait(1_000, never);
     assert.equal(await isOver(wait), false);

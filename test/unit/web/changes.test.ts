@@ -7,7 +7,7 @@ import type { KubernetesObject } from '../../../src/api/meta.ts';
 import {
   applyChanges,
   editablePart,
-  findOvertaken,
+  findConflictingChanges,
   formatPath,
   invert,
   isSame,
@@ -49,7 +49,7 @@ describe('web/model/changes', () => {
 
   it('conflict only with a third value in their own field', () => {
     const changes = listChanges({ a: 1, b: 1, c: 1 }, { a: 2, b: 2, c: 2 });
-    assert.deepEqual(findOvertaken({ a: 1, b: 2, c: 3, d: 4 }, changes), [
+    assert.deepEqual(findConflictingChanges({ a: 1, b: 2, c: 3, d: 4 }, changes), [
       { path: ['c'], before: 1, after: 2 },
     ]);
   });
@@ -78,7 +78,7 @@ describe('web/model/draft', () => {
     const kept = { 'kubectl.kubernetes.io/last-applied-configuration': '{}' };
     const stored = { ...build({}), metadata: { name: 'a', annotations: { ...kept, note: 'x' } } };
     const writes = listWrites({ ...beginDraft(editablePart(stored)), edited: build({}) });
-    assert.deepEqual(findOvertaken(stored, writes), []);
+    assert.deepEqual(findConflictingChanges(stored, writes), []);
     assert.deepEqual(applyChanges(stored, writes).metadata.annotations, kept);
   });
 

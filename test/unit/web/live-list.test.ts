@@ -25,9 +25,9 @@ const cut = new Error('cut');
 /** Answers each request with the next of the script, and tells what was asked and each state that could have been drawn. */
 async function play(script: readonly (Error | Page<KubernetesObject> | readonly Event[])[]) {
   const rest = [...script];
-const asked = [] as string[];
-const shown = [] as string[];
-const over = new AbortController();
+  const asked = [] as string[];
+  const shown = [] as string[];
+  const over = new AbortController();
   const next = <T>(question: string): Promise<T> => {
     asked.push(question);
     const answer = rest.shift();

@@ -7,7 +7,7 @@ import type { OperationSpec } from '../../../src/api/generated/operation.ts';
 import { instances, operations } from '../../../src/api/generated/resources.ts';
 import type { EffectType } from '../../../src/api/plan.ts';
 import {
-  findHarm,
+  findSeverity,
   listConsequences,
   withRequestedErasures,
   type Effects,
@@ -69,7 +69,7 @@ describe('web: the path of a write', () => {
       ['Refused', 'Erase'],
     ];
     assert.deepEqual(
-      cases.map((types) => findHarm(effectsOf(types))),
+      cases.map((types) => findSeverity(effectsOf(types))),
       ['none', 'disruption', 'disruption', 'erasure'],
     );
   });
@@ -80,7 +80,7 @@ describe('web: the path of a write', () => {
         metadata: { name: 'op' },
         spec: { ...spec, of: { kind: 'Instance', name: 'db' } },
       });
-      return findHarm(withRequestedErasures(effectsOf(), [write]));
+      return findSeverity(withRequestedErasures(effectsOf(), [write]));
     };
     const specs = [
       { action: 'Rebuild' },

@@ -11,7 +11,7 @@ import { listNames } from '../../api/objects.ts';
 import { upload, withQuery } from '../../api/request.ts';
 import { refer } from '../../model/kinds.ts';
 import { linkTo, type Query } from '../../model/links.ts';
-import type { Action, Maker } from '../../objects/view.ts';
+import type { Action, CreateAction } from '../../objects/view.ts';
 import { ask, type Answers } from '../../widgets/ask.tsx';
 import { whyRestricted } from '../../api/limits.ts';
 import { promptForVolumes, readWithVolumes } from '../storage/volumes-prompt.ts';
@@ -62,7 +62,7 @@ async function importFile(
   navigate(linkTo(refer(resource, status.name, namespace)));
 }
 
-export function createImportMaker(resource: Subjects): Maker {
+export function createImportAction(resource: Subjects): CreateAction {
   return {
     label: 'Import',
     icon: Upload,
@@ -80,7 +80,7 @@ export function createImportMaker(resource: Subjects): Maker {
   };
 }
 
-export const isoMaker: Maker = {
+export const isoCreateAction: CreateAction = {
   label: 'Upload ISO',
   icon: Disc,
   run: () =>

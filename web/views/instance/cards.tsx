@@ -4,7 +4,7 @@ import type { Instance } from '../../../src/api/generated/instance.ts';
 import { images, members } from '../../../src/api/generated/resources.ts';
 import { describeHealed } from '../../../src/api/healing/describe-healed.ts';
 import { valueAt } from '../../../src/base/json-object.ts';
-import { profilesBeside } from '../../api/relations.ts';
+import { profilesInNamespaceOf } from '../../api/relations.ts';
 import { formatPath, listFineChanges, type Path } from '../../model/changes.ts';
 import { refer } from '../../model/kinds.ts';
 import { capitalize, formatValue } from '../../model/words.ts';
@@ -111,7 +111,7 @@ function Settings({ instance }: { readonly instance: Instance }) {
     { from: 'instance', spec: instance.spec },
     ...instanceProfiles(instance.spec)
       .toReversed()
-      .map((name) => ({ from: `profile ${name}`, spec: profilesBeside(instance)(name)?.spec })),
+      .map((name) => ({ from: `profile ${name}`, spec: profilesInNamespaceOf(instance)(name)?.spec })),
   ];
   const paths = layers.flatMap(({ spec }): readonly Path[] => [
     ...layeredParts.flatMap((part) =>

@@ -12,7 +12,7 @@ import { expandPresent } from '../../../src/api/instance/expand-instance.ts';
 import { buildCancelPatch, isHandedOver } from '../../../src/api/placement/move.ts';
 import { navigate } from '../../api/address.ts';
 import { listNames, findObject } from '../../api/objects.ts';
-import { profilesBeside } from '../../api/relations.ts';
+import { profilesInNamespaceOf } from '../../api/relations.ts';
 import { waitFor } from '../../api/read.ts';
 import { whyRestricted } from '../../api/limits.ts';
 import { create } from '../../objects/commit.tsx';
@@ -37,7 +37,7 @@ function requireKnown(resource: AnyResource, name: string): void {
 
 /** The root disk keeps its other settings, including those from a profile. */
 function onPool(instance: Instance, pool: string): object {
-  const { devices } = expandPresent(instance, profilesBeside(instance));
+  const { devices } = expandPresent(instance, profilesInNamespaceOf(instance));
   const [name = 'root', root] = [...devices].find(([, { disk }]) => disk?.path === '/') ?? [];
   return { devices: { [name]: { type: 'disk', disk: { ...root?.disk, path: '/', pool } } } };
 }

@@ -62,7 +62,7 @@ export function Files({ instance }: { readonly instance: Instance }) {
   const answer = useSignal<Answer<readonly FileEntry[] | 'file'> & { path?: string }>({});
   const round = useSignal(0);
   const here = pathOf();
-const mayRead = may(rightTo('get'));
+  const mayRead = may(rightTo('get'));
   useEffect(() => {
     let isCurrent = true;
     const show = (found: typeof answer.value): void => {

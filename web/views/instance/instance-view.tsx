@@ -6,7 +6,7 @@ import type { Instance } from '../../../src/api/generated/instance.ts';
 import { images, instances, members } from '../../../src/api/generated/resources.ts';
 import { expandPresent } from '../../../src/api/instance/expand-instance.ts';
 import { isReachedWithinPage, navigate } from '../../api/address.ts';
-import { profilesBeside } from '../../api/relations.ts';
+import { profilesInNamespaceOf } from '../../api/relations.ts';
 import { may } from '../../api/rights.ts';
 import { PaneView } from '../../dock/dock.tsx';
 import { openPane, type PaneKind } from '../../dock/panes.ts';
@@ -18,7 +18,7 @@ import { descriptionColumn, linkColumn, stateColumn, timeColumn } from '../../ob
 import type { Action, View } from '../../objects/view.ts';
 import { Button } from '../../widgets/button.tsx';
 import { Loading, lazy } from '../../widgets/lazy.tsx';
-import { createImportMaker, exportAction } from '../disks/disk-actions.tsx';
+import { createImportAction, exportAction } from '../disks/disk-actions.tsx';
 import { backupsTab } from '../storage/restore-point-view.tsx';
 import { snapshotAction, snapshotsTab } from '../storage/snapshot-view.tsx';
 import { usageColumns } from '../usage-card.tsx';
@@ -88,14 +88,14 @@ function TerminalTab({ kind, instance }: PaneTabProps) {
 }
 
 function findPool(instance: Instance): string | undefined {
-  const { devices } = expandPresent(instance, profilesBeside(instance));
+  const { devices } = expandPresent(instance, profilesInNamespaceOf(instance));
   return devices.values().find(({ disk }) => disk?.path === '/')?.disk?.pool;
 }
 
 export const instanceView: View<Instance> = {
   resource: instances,
   loses: 'the root disk and its snapshots',
-  moreMakers: [createImportMaker(instances)],
+  moreMakers: [createImportAction(instances)],
   columns: [
     stateColumn,
     linkColumn('Member', 'status.member', members, { width: 6.5 }),

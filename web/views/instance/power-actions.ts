@@ -31,7 +31,7 @@ function isWantedAwake(instance: Instance): boolean {
 
 function askToStop(all: Some<Instance>, force: boolean): void {
   const verb = force ? 'Force stop' : 'Stop';
-const patchFor = (one: Instance) => buildRunPatch(one, false, { force });
+  const patchFor = (one: Instance) => buildRunPatch(one, false, { force });
   askToWrite({
     writes: all.map((one) => toPatch(instances, one, patchFor(one))),
     title: `${verb} ${nameAll(all)}?`,

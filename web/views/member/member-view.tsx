@@ -74,7 +74,7 @@ function toTab(tab: string): Action<Member>['run'] {
 
 export function drawLoad(member: Member, what: 'cpu' | 'memory') {
   const used = usageOf(member);
-const { cpus = 0, memoryBytes = 0 } = (member.status?.capacity) ?? {};
+  const { cpus = 0, memoryBytes = 0 } = member.status?.capacity ?? {};
   if (used === undefined) return null;
   const label = `${what === 'cpu' ? 'CPU' : 'Memory'} of ${member.metadata.name}`;
   return what === 'cpu' ? (

@@ -14,8 +14,8 @@ import { parseKey } from '../../../src/api/resource.ts';
 import { navigate } from '../../api/address.ts';
 import { describeError } from '../../api/request.ts';
 import { findObstacle } from '../../api/rights.ts';
-import { getObject } from '../../api/objects.ts';
-import { profilesBeside } from '../../api/relations.ts';
+import { getObject, listObjects } from '../../api/objects.ts';
+import { profilesInNamespaceOf } from '../../api/relations.ts';
 import { expandPresent } from '../../../src/api/instance/expand-instance.ts';
 import { toDelete, toPatch } from '../../model/writes.ts';
 import { approve, askToWrite, commit } from '../../objects/commit.tsx';
@@ -45,7 +45,7 @@ function describeMove(key: string): string | undefined {
   const instance = getObject(instances, name, namespace);
   if (instance === undefined) return undefined;
   if (instance.status?.pid === undefined) return 'It is not running.';
-  return expandPresent(instance, profilesBeside(instance)).migration?.stateful === true
+  return expandPresent(instance, profilesInNamespaceOf(instance)).migration?.stateful === true
     ? 'It keeps running if a live move is possible.'
     : 'It is stopped for the last copy, and then restarted.';
 }

@@ -32,7 +32,7 @@ export async function rollBack(
   { revision, template }: InstanceSetStatusRevision,
 ): Promise<void> {
   const path = ['spec', 'template'];
-const before = set.spec.template;
+  const before = set.spec.template;
   const write = toChange(instanceSets, set, listChanges(before, template, path));
   await commit({ ...write, changes: [{ path, before, after: template }] }, { verb: 'Roll back' });
   report({ text: `Rolling back ${nameAll([set])}. Revision ${revision} gets the next number.` });

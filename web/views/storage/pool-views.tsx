@@ -13,7 +13,7 @@ import { descriptionColumn, fieldColumn, linkColumn, stateColumn } from '../../o
 import type { View } from '../../objects/view.ts';
 import { ask } from '../../widgets/ask.tsx';
 import { Card, Facts, drawBytesMeter } from '../../widgets/parts.tsx';
-import { createImportMaker, exportAction, isoMaker } from '../disks/disk-actions.tsx';
+import { createImportAction, exportAction, isoCreateAction } from '../disks/disk-actions.tsx';
 import { PartsCard, partsColumn } from '../member-parts.tsx';
 import { backupsTab } from './restore-point-view.tsx';
 import { snapshotAction, snapshotsTab } from './snapshot-view.tsx';
@@ -96,7 +96,7 @@ function askToAttach({
 export const volumeView: View<StorageVolume> = {
   resource: storageVolumes,
   title: 'Volumes',
-  moreMakers: [createImportMaker(storageVolumes), isoMaker],
+  moreMakers: [createImportAction(storageVolumes), isoCreateAction],
   loses: 'all data on the volume and its snapshots',
   columns: [
     stateColumn,

@@ -12,7 +12,7 @@ import { valueAt } from '../../../src/base/json-object.ts';
 import { openObject } from '../../api/address.ts';
 import { nameClearly } from '../../api/namespace.ts';
 import { getObject, listObjects } from '../../api/objects.ts';
-import { profilesBeside } from '../../api/relations.ts';
+import { profilesInNamespaceOf } from '../../api/relations.ts';
 import { findObstacle } from '../../api/rights.ts';
 import { whyRestricted } from '../../api/limits.ts';
 import { readObject } from '../../api/read.ts';
@@ -95,7 +95,7 @@ function whyInUse({ metadata: { namespace }, spec: { of } }: Snapshot): string |
   const user = items.find(
     (one) =>
       shouldRun(one) &&
-      [...expandPresent(one, profilesBeside(one)).devices.values()].some(
+      [...expandPresent(one, profilesInNamespaceOf(one)).devices.values()].some(
         ({ disk }) => disk?.volume === of.name,
       ),
   );

@@ -3,7 +3,7 @@ import type { Instance } from '../../../src/api/generated/instance.ts';
 import { instances } from '../../../src/api/generated/resources.ts';
 import { expandPresent } from '../../../src/api/instance/expand-instance.ts';
 import type { KubernetesObject } from '../../../src/api/meta.ts';
-import { profilesBeside } from '../../api/relations.ts';
+import { profilesInNamespaceOf } from '../../api/relations.ts';
 import type { Prompt } from '../../widgets/ask.tsx';
 
 const rootOnly = 'Root disk only';
@@ -13,7 +13,7 @@ const allDisks = 'Root disk and volumes';
 export function promptForVolumes(source: KubernetesObject, isChosen = false): readonly Prompt<'disks'>[] {
   if (source.kind !== instances.kind) return [];
   const instance = source as Instance; // checked above
-  const volumes = listWritableVolumes(expandPresent(instance, profilesBeside(instance)).devices);
+  const volumes = listWritableVolumes(expandPresent(instance, profilesInNamespaceOf(instance)).devices);
   if (volumes.length === 0 && !isChosen) return [];
   return [
     {

@@ -112,7 +112,7 @@ function objectShape(schema: OpenApiSchema, isResource: boolean): ValueShape {
   const names = new Map<string, string>();
   for (const [key, child] of Object.entries(described)) {
     const name = escapeName(key);
-const shape = shapeOf(child);
+    const shape = shapeOf(child);
     if (name === undefined || shape === undefined) continue;
     fields.set(name, { key, shape });
     names.set(key, name);

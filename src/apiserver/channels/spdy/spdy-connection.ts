@@ -1,7 +1,7 @@
 import type { Duplex } from 'node:stream';
 import type { Clock } from '../../../base/clock.ts';
 import { untilWritten } from '../../../base/until-written.ts';
-import { askMeanwhile } from '../ask-meanwhile.ts';
+import { startKeepalive } from '../keepalive.ts';
 import {
   buildAcceptance,
   buildControl,
@@ -103,7 +103,7 @@ export class SpdyConnection {
   }
 
   async #untilWritable(stream: SpdyStream): Promise<void> {
-    const stop = askMeanwhile(this.#clock, () => {
+    const stop = startKeepalive(this.#clock, () => {
       this.#connection.write(buildControl(controlTypes.ping, ownPing));
     });
     await stream.untilWritable().finally(stop);

@@ -22,7 +22,7 @@ const removedHere: Difference = { ...none, removed: leafSet };
 export function compareValues(before: unknown, after: unknown, type: FieldType): Difference {
   if (before === after) return none;
   const left = typeOfValue(type, before);
-const right = typeOfValue(type, after);
+  const right = typeOfValue(type, after);
   if (before !== undefined && after !== undefined && left.kind !== right.kind) {
     return compareKinds(before, after, type);
   }
@@ -51,11 +51,11 @@ function emptied(value: unknown): unknown {
 
 function compareKeys(before: unknown, after: unknown, type: MapType): Difference {
   const left = asObject(before);
-const right = asObject(after);
+  const right = asObject(after);
   const below = new DifferencesBelow();
   const compareKey = (key: string): void => {
     const old = ownProperty(left, key);
-const fresh = ownProperty(right, key);
+    const fresh = ownProperty(right, key);
     below.add(fieldElement(key), compareValues(old, fresh, typeOfStoredKey(type, key)));
   };
   for (const key of Object.keys(left)) if (left[key] !== ownProperty(right, key)) compareKey(key);
@@ -65,11 +65,11 @@ const fresh = ownProperty(right, key);
 
 function compareItems(before: unknown, after: unknown, type: ListType): Difference {
   const left = groupItems(before, type);
-const right = groupItems(after, type);
+  const right = groupItems(after, type);
   const below = new DifferencesBelow();
   const compareGroup = (element: PathElement): void => {
-    const old = (left.get(element)) ?? [];
-const fresh = (right.get(element)) ?? [];
+    const old = left.get(element) ?? [];
+    const fresh = right.get(element) ?? [];
     // Items with the same identity are compared together, as one field.
     const difference =
       old.length <= 1 && fresh.length <= 1

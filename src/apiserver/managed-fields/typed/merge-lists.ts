@@ -28,8 +28,8 @@ function orderItems(live: readonly ListItem[], applied: readonly ListItem[]): Or
   /** The items that are in both lists, in applied order. `next` indexes the first one not taken yet. */
   const shared = applied.map(({ element }) => element).filter((element) => inLive.has(element));
   let left = 0;
-let right = 0;
-let next = 0;
+  let right = 0;
+  let next = 0;
   const ordered: OrderedItem[] = [];
   const takeApplied = (): void => {
     const fresh = applied[right];

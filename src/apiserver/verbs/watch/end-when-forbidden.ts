@@ -1,5 +1,5 @@
 import type { Clock } from '../../../base/clock.ts';
-import { inStep } from '../../../base/in-step.ts';
+import { alignTimer } from '../../../base/align-timer.ts';
 import type { ResourceContext } from '../resource-context.ts';
 
 /** The longest that a watch or session continues after its user has lost access. */
@@ -20,7 +20,7 @@ export function endWhenForbidden(
     else end();
   };
   const schedule = (): void => {
-    cancel = clock.after(inStep(clock, recheckMs), () => void recheck());
+    cancel = clock.after(alignTimer(clock, recheckMs), () => void recheck());
   };
   schedule();
   return () => {

@@ -2,7 +2,7 @@ import type { Writable } from 'node:stream';
 import { encodeJson } from '../../schema/encode-json.ts';
 import type { Status } from '../../../api/api-error.ts';
 import type { Clock } from '../../../base/clock.ts';
-import { inStep } from '../../../base/in-step.ts';
+import { alignTimer } from '../../../base/align-timer.ts';
 import type { Change, StoredEntry } from '../../../consensus/store/store.ts';
 import type { Transition, WatchEncoder } from './watch-encoder.ts';
 
@@ -164,7 +164,7 @@ export class WatchStream {
   #armBookmark(): void {
     const { clock } = this.#options;
     const restMs = this.#toldMs + bookmarkAfterMs - clock.monotonicMs();
-    this.#cancelTimer = clock.after(inStep(clock, restMs), () => {
+    this.#cancelTimer = clock.after(alignTimer(clock, restMs), () => {
       const nowMs = clock.monotonicMs();
       if (nowMs - this.#toldMs > bookmarkAfterMs - roundedMs) {
         this.#toldMs = nowMs;

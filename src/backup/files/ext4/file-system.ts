@@ -92,7 +92,7 @@ function locateDescriptor(
 ): number {
   const perBlock = Math.floor(blockBytes / descriptorBytes);
   const index = Math.floor(group / perBlock);
-const within = (group % perBlock) * descriptorBytes;
+  const within = (group % perBlock) * descriptorBytes;
   // With the meta_bg feature, later group descriptors are stored in the first of the block groups that they describe.
   const isScattered =
     (superblock.readUInt32LE(0x60) & features.metaGroups) !== 0 &&
@@ -105,7 +105,7 @@ const within = (group % perBlock) * descriptorBytes;
 
 function hasSuperblock(superblock: Buffer, group: number): boolean {
   const isListed = superblock.readUInt32LE(0x5c) & 0x200;
-const isSparse = superblock.readUInt32LE(0x64) & 0x1;
+  const isSparse = superblock.readUInt32LE(0x64) & 0x1;
   if (isListed !== 0) return [0x24c, 0x250].some((at) => superblock.readUInt32LE(at) === group);
   const isPowerOf = (base: number): boolean => base ** Math.round(Math.log(group) / Math.log(base)) === group;
   return isSparse === 0 || [3, 5, 7].some(isPowerOf);

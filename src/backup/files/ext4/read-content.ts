@@ -29,7 +29,7 @@ export async function* readContent(fileSystem: FileSystem, inode: Inode): AsyncG
     if (logical < next || count === 0) throw corrupt('the extents of a file overlap');
     next = logical + count;
     const start = logical * blockBytes;
-const end = Math.min(next * blockBytes, inode.sizeBytes);
+    const end = Math.min(next * blockBytes, inode.sizeBytes);
     if (start >= inode.sizeBytes) return;
     if (isUnwritten === true) continue;
     for (let at = start; at < end; at += pieceBytes)
@@ -39,7 +39,7 @@ const end = Math.min(next * blockBytes, inode.sizeBytes);
 
 async function* readExtents(fileSystem: FileSystem, node: Buffer, parentDepth?: number): AsyncGenerator<Run> {
   const count = node.readUInt16LE(2);
-const depth = node.readUInt16LE(6);
+  const depth = node.readUInt16LE(6);
   // Each level is lower and has entries, so a cycle or a repeated node ends in an error.
   const fits = parentDepth === undefined ? depth <= maxDepth : depth === parentDepth - 1 && count > 0;
   if (node.readUInt16LE(0) !== 0xf30a || !fits || 12 * (count + 1) > node.length)

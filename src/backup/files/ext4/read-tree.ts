@@ -72,8 +72,8 @@ async function* readDirectory(
   for await (const { bytes } of readContent(fileSystem, inode))
     for (let at = 0; at + 8 <= bytes.length;) {
       const number = bytes.readUInt32LE(at);
-const stored = bytes.readUInt16LE(at + 4);
-const nameBytes = bytes.readUInt8(at + 6);
+      const stored = bytes.readUInt16LE(at + 4);
+      const nameBytes = bytes.readUInt8(at + 6);
       // An entry that spans a whole 64 KiB block stores 0 or 0xffff, because that length does not fit in 16 bits.
       const lengthBytes = stored === 0 || stored === 0xffff ? fileSystem.blockBytes : stored;
       const name = bytes.toString('latin1', at + 8, at + 8 + nameBytes);

@@ -48,7 +48,7 @@ export function parseProxy(text: string): HttpProxy | undefined {
   if (url.username === '' && url.password === '') return { origin: url.origin };
   try {
     const username = decodeURIComponent(url.username);
-const password = decodeURIComponent(url.password);
+    const password = decodeURIComponent(url.password);
     return { origin: url.origin, credentials: { username, password } };
   } catch {
     return undefined;
@@ -97,7 +97,7 @@ function matchesHost(entry: string, url: URL): boolean {
   const [, name = entry, port] = withPort ?? [];
   if (port !== undefined && Number(port) !== portOf(url)) return false;
   const range = parseRange(name);
-const address = parseRange(hostOf(url));
+  const address = parseRange(hostOf(url));
   if (address !== undefined)
     return range?.bits === address.bits && range.first <= address.first && address.first <= range.last;
   const domain = name.toLowerCase().replace(/^\*?\.|\.$/g, '');

@@ -13,8 +13,8 @@ const maxRecordBytes = 16_384;
 export async function* checkPulledTree(chunks: AsyncIterable<Buffer>, top: string): AsyncGenerator<Buffer> {
   const tree = new Tree(Buffer.from(top).toString('latin1'));
   let held = Buffer.alloc(0);
-let contentBytes = 0;
-let hasEnded = false;
+  let contentBytes = 0;
+  let hasEnded = false;
   for await (const chunk of chunks) {
     if (!hasEnded) held = Buffer.concat([held, chunk]);
     while (!hasEnded && held.length > 0) {
@@ -55,7 +55,7 @@ class Tree {
   enter({ name: written, type }: Entry): void {
     const name = type === types.directory ? written.replace(/\/$/, '') : written;
     const parent = path.posix.dirname(name);
-const last = path.posix.basename(name);
+    const last = path.posix.basename(name);
     const depth = name === this.#top ? 0 : this.#open.indexOf(parent) + 1;
     const isBelow = depth > 0 && name === `${parent}/${last}` && !['', '.', '..'].includes(last);
     if (name !== this.#top && !isBelow) throw refusal(`has ${encodeURI(name)}, which was not requested`);
@@ -73,7 +73,7 @@ function readEntry(bytes: Buffer): Entry | 'end' | 'unfinished' {
   if (typeof header === 'string') return header;
   const records = readRecords(bytes.toString('latin1', tarBlockBytes, tarBlockBytes + recordBytes));
   const name = records.get('path') ?? header.name;
-const sizeBytes = Number(records.get('size') ?? header.sizeBytes);
+  const sizeBytes = Number(records.get('size') ?? header.sizeBytes);
   const { type } = header;
   const isEmpty = (type === types.directory || type === types.link) && sizeBytes === 0;
   if (type !== types.file && !isEmpty)

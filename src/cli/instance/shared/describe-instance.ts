@@ -16,7 +16,7 @@ export function describeInstance(instance: Instance, expanded: ExpandedInstance,
   const { metadata, spec, status } = instance;
   const progress = classifyProgress(instance);
   const claim = findClaim(instance);
-const deadline = status?.claim?.deadline;
+  const deadline = status?.claim?.deadline;
   const lines: readonly (readonly [string, string | undefined])[] = [
     ['Name', metadata.name],
     ['Namespace', metadata.namespace],

@@ -31,7 +31,8 @@ export async function requireExisting(
     const missing = names.find((name) => known?.includes(name) === false);
     if (missing === undefined) {
       const named = found?.filter(({ metadata }) => names.includes(metadata.name)) ?? [];
-      for (const trouble of named.flatMap((one) => describeNowhere(what, one))) console.error(trouble);
+      for (const trouble of named.flatMap((one) => describeNotReadyAnywhere(what, one)))
+        console.error(trouble);
       continue;
     }
     const where = resource.namespaced ? ` in namespace ${namespace}` : '';
@@ -50,7 +51,7 @@ interface HasParts {
 }
 
 /** Explains why an object is not ready on any member, which the instance's status omits. Empty if some member has it. */
-export function describeNowhere(what: string, object: KubernetesObject): readonly string[] {
+export function describeNotReadyAnywhere(what: string, object: KubernetesObject): readonly string[] {
   const { status } = object as HasParts; // pools, networks and images have this status; other kinds lack these fields
   const ready = findCondition(status, readyCondition);
   const isSomewhere = status?.members?.some(({ state }) => state === 'Created' || state === 'Ready') === true;

@@ -46,7 +46,7 @@ export async function waitForInstance(
     if (nowMs - last.sinceMs > placementTimeoutMs) refuseUnplaced(instance);
     // Work that reports its progress may take any time, as long as it advances.
     if (isNews && isCopying(instance)) endMs = nowMs + timeoutMs;
-    if (nowMs > endMs) throw explainPatience(name, message);
+    if (nowMs > endMs) throw explainTimeout(name, message);
     if (isWorthShowing(nowMs - last.sinceMs) || hasBytes(message)) line.show(`${name}: ${message}`);
     return undefined;
   });
@@ -87,7 +87,7 @@ function refuseUnplaced(instance: Instance): void {
   );
 }
 
-function explainPatience(name: string, message: string): Error {
+function explainTimeout(name: string, message: string): Error {
   const seconds = timeoutMs / 1_000;
   return new Error(
     `${name} after ${seconds} s: ${message}; it continues in the background, and "muster info ${name}" shows its progress`,

@@ -1,6 +1,6 @@
 import type { Clock } from '../../../base/clock.ts';
 import { describeError } from '../../../base/describe-error.ts';
-import { inStep } from '../../../base/in-step.ts';
+import { alignTimer } from '../../../base/align-timer.ts';
 import type { Logger } from '../../../base/logger.ts';
 import { weigh, type History } from '../state/history.ts';
 import type { LogTable } from './log-table.ts';
@@ -55,7 +55,7 @@ export async function runCompactor(options: CompactorOptions, signal: AbortSigna
   const superseded = new Superseded(limits);
   for (;;) {
     try {
-      await clock.sleep(inStep(clock, limits.intervalMs), signal);
+      await clock.sleep(alignTimer(clock, limits.intervalMs), signal);
       const target = planFloor(state.history, state.revision, clock.monotonicMs(), limits);
       if (target > state.compactedRevision) {
         superseded.count(state.history, target, clock.monotonicMs());

@@ -1,7 +1,7 @@
 import type { Clock } from '../../../base/clock.ts';
 import { createDeadline } from '../../../base/deadline.ts';
 import { describeError } from '../../../base/describe-error.ts';
-import { inStep } from '../../../base/in-step.ts';
+import { alignTimer } from '../../../base/align-timer.ts';
 import type { Logger } from '../../../base/logger.ts';
 import type { DatabaseClient, DatabaseConnection } from '../../engine/database.ts';
 import { ConsensusError } from '../../consensus-error.ts';
@@ -208,10 +208,10 @@ export class LeadershipManager {
 
   #usualPollMs(): number {
     const { clock } = this.#options;
-    if (this.#term !== undefined) return inStep(clock, pollMs.leading);
+    if (this.#term !== undefined) return alignTimer(clock, pollMs.leading);
     if (clock.monotonicMs() - this.#hintedMs < afterHint.forMs && this.#role !== 'spare')
       return afterHint.pollMs;
-    return inStep(clock, pollMs.following);
+    return alignTimer(clock, pollMs.following);
   }
 
   #leaderlessPollMs(): number {

@@ -36,7 +36,7 @@ export function evaluateEdit(before: readonly EditableMember[], text: string, fi
   const isChanged = (field: 'address' | 'role'): boolean =>
     members.some((member, index) => member[field] !== before[index]?.[field]);
   const areAddressesChanged = isChanged('address');
-const areRolesChanged = isChanged('role');
+  const areRolesChanged = isChanged('role');
   if (!areRolesChanged && !areAddressesChanged) return { kind: 'unchanged' };
   return { kind: 'edited', members, areAddressesChanged, areRolesChanged };
 }

@@ -65,7 +65,7 @@ export async function openPullWorkspace(deps: PullWorkspaceDeps, registry: Regis
   const ids = { base: randomInt(idBlocks.first, idBlocks.end) * idBlocks.size, count: idBlocks.size };
   const home = await mkdtemp(join(deps.directory, 'pull-'));
   const directory = join(home, 'disk');
-const etc = join(home, 'etc');
+  const etc = join(home, 'etc');
   await using undo = new AsyncDisposableStack();
   undo.defer(() => removePullWorkspace(deps.commands, home));
   await chmod(home, 0o711);

@@ -153,7 +153,7 @@ function buildContent(
 ): Pick<RemoteImage, 'digest' | 'files'> | undefined {
   const files = items.flatMap((item) => {
     const path = asText(item?.['path']);
-const sizeBytes = item?.['size'];
+    const sizeBytes = item?.['size'];
     return path !== '' && Number.isSafeInteger(sizeBytes) ? [{ path, sizeBytes: Number(sizeBytes) }] : [];
   });
   const isWhole = files.length === items.length && /^[0-9a-f]{64}$/.test(asText(sha256));

@@ -3,10 +3,10 @@ import { mkdir, readFile, rm, stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { isThere } from '../../../base/is-there.ts';
 import { memoize } from '../../../base/memoize.ts';
+import { replaceFile } from '../../../base/replace-file.ts';
 import { systemCodeOf } from '../../../base/system-code-of.ts';
 import type { CommandRunner } from '../../exec/command.ts';
 import { HostError } from '../../exec/host-error.ts';
-import { writeFileAtomic } from '../../exec/write-file-atomic.ts';
 import type { CloudSeed, InputFile, InputValues } from '../driver.ts';
 
 const valuesFile = 'values.json';
@@ -49,8 +49,8 @@ export class InputStore {
     const text = JSON.stringify(values);
     if (text === JSON.stringify(before)) return values;
     const variables = Object.entries(values.environment ?? {}).map(([name, value]) => `${name}=${value}\0`);
-    await writeFileAtomic(this.environmentFile, variables.join(''));
-    await writeFileAtomic(join(this.directory, valuesFile), text);
+    await replaceFile(this.environmentFile, variables.join(''));
+    await replaceFile(join(this.directory, valuesFile), text);
     return values;
   }
 

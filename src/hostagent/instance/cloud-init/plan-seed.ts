@@ -19,7 +19,7 @@ export interface SeedSources {
 export function planSeed({ requested, onDisk, defaults }: SeedSources): CloudSeed {
   if (requested === undefined && Object.keys(defaults).every((name) => name in onDisk)) return {};
   const own = requested?.['meta-data'];
-const theirs = onDisk['meta-data'];
+  const theirs = onDisk['meta-data'];
   return {
     ...defaults,
     ...onDisk,

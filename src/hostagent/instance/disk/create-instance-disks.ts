@@ -264,7 +264,7 @@ export function createInstanceDisks({
       if (!jobs.isBusy(volume)) replacements.set(volume, request.doing);
       return jobs.ensure({ on: volume, ...request }, async (report, signal) => {
         const origin = await requirePlace(from);
-const place = await requirePlace(to);
+        const place = await requirePlace(to);
         const source: VolumeSource = (call, until, input) =>
           origin.driver.send(origin.pool, { volume, call, input }, until);
         const tag = tagReceiver(volume);

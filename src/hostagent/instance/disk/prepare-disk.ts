@@ -12,7 +12,7 @@ import type { Clock } from '../../../base/clock.ts';
 import { describeError } from '../../../base/describe-error.ts';
 import { uidOf } from '../../agent-tools.ts';
 import { isHostError } from '../../exec/host-error.ts';
-import { fewestIds, maxIds } from '../../id-map.ts';
+import { minIdCount, maxIds } from '../../id-map.ts';
 import type { InstanceInformers } from '../instance-tools.ts';
 import { findSnapshotOrigin, type SnapshotOriginDeps } from '../../snapshot/find-snapshot-origin.ts';
 import { making, type DiskOrigin, type InstanceDisks } from './instance-disks.ts';
@@ -311,7 +311,7 @@ async function findReplacement(
     kind: 'found',
     from: { kind: 'image', digest: image.digest, image: { ...image.file, isOfOneHost: true } },
     digest: imageDigest,
-    idCount: idCount > fewestIds ? Math.min(idCount, maxIds) : undefined,
+    idCount: idCount > minIdCount ? Math.min(idCount, maxIds) : undefined,
   };
 }
 

@@ -5,7 +5,7 @@ import { describeError } from '../../../base/describe-error.ts';
 import type { WorkResult } from '../../../runtime/work-queue.ts';
 import { commitStatus, uidOf } from '../../agent-tools.ts';
 import { isHostError } from '../../exec/host-error.ts';
-import { reportDiskFailure } from '../../move/take-up-disk.ts';
+import { reportDiskFailure } from '../../move/take-over-disk.ts';
 import { type SwapDeps, swapDisk, swapRecheckMs } from '../../trash/swap-disk.ts';
 import { rememberObject } from '../instance-records.ts';
 import { hostNameOf } from '../names.ts';

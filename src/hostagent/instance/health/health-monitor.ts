@@ -6,7 +6,7 @@ import type { DiskSpace } from '../../../api/storage/disk-space.ts';
 import type { ReadSpace } from '../../storage/space-reader.ts';
 import type { InstanceDriver, InstanceObservation, RuntimeSpec } from '../driver.ts';
 import { listDiskPaths, selectSpaces } from '../usage/list-disk-paths.ts';
-import { type Trouble, listHealthProblems } from './list-health-problems.ts';
+import { type HealthProblem, listHealthProblems } from './list-health-problems.ts';
 
 export interface HealthDeps {
   readonly clock: Clock;
@@ -15,7 +15,7 @@ export interface HealthDeps {
   /** What this member last reported. */
   readonly isLxcfsRunning: () => boolean;
   /** Called with the troubles that are new, whenever those of an instance change. */
-  readonly onChange: (name: string, added: readonly Trouble[]) => void;
+  readonly onChange: (name: string, added: readonly HealthProblem[]) => void;
 }
 
 interface Run {
@@ -25,7 +25,7 @@ interface Run {
   /** The device number of the lxcfs that the container has mounted. */
   lxcfs?: string | undefined;
   oom: { readonly sum: number; readonly count: number; readonly hostCount: number; readonly atMs: number };
-  troubles?: readonly Trouble[];
+  troubles?: readonly HealthProblem[];
   hasOutage?: boolean;
 }
 
@@ -45,7 +45,7 @@ export class HealthMonitor {
   }
 
   /** Watches the instance while it runs. Returns its troubles, or undefined before its first check. */
-  follow(name: string, observed: InstanceObservation | undefined): readonly Trouble[] | undefined {
+  follow(name: string, observed: InstanceObservation | undefined): readonly HealthProblem[] | undefined {
     const { pid, runsWith: spec } = observed ?? {};
     if (pid === undefined || spec === undefined) {
       this.#runs.delete(name);

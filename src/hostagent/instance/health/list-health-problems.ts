@@ -14,14 +14,17 @@ export interface HealthReadings {
   readonly hasLostLxcfs: boolean;
 }
 
-export type Trouble = Pick<ConditionText, 'message' | 'reason'>;
+export type HealthProblem = Pick<ConditionText, 'message' | 'reason'>;
 
 /** A trouble begins at the first figure and ends at the second, so that it does not flap. */
 const stallPercent = { begins: 10, ends: 5 };
 const freeShare = { begins: 0.1, ends: 0.12 };
 
 /** The messages hold no current figures, because each change would cause a write and an Event. */
-export function listHealthProblems(vitals: HealthReadings, before: readonly Trouble[]): readonly Trouble[] {
+export function listHealthProblems(
+  vitals: HealthReadings,
+  before: readonly HealthProblem[],
+): readonly HealthProblem[] {
   const { hasLostLxcfs, memoryLimitBytes, oomKills, spaces } = vitals;
   const edgeOf = (reason: string): 'begins' | 'ends' =>
     before.some((one) => one.reason === reason) ? 'ends' : 'begins';
@@ -34,7 +37,7 @@ export function listHealthProblems(vitals: HealthReadings, before: readonly Trou
       ([, { availableBytes, sizeBytes }]) => availableBytes < sizeBytes * freeShare[edgeOf('DiskAlmostFull')],
     )
     .map(([path]) => (path === '/' ? 'its root disk' : `its volume at ${path}`));
-  const troubles: Trouble[] = [];
+  const troubles: HealthProblem[] = [];
   if (oomKills > 0)
     troubles.push({
       reason: 'OOMKilled',

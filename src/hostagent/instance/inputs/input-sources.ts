@@ -46,7 +46,7 @@ export class InputSources {
     getProfile: (name: string) => Profile | undefined,
   ): Promise<ResolvedInputs> {
     const key = keyOf(instance);
-const { namespace = '' } = instance.metadata;
+    const { namespace = '' } = instance.metadata;
     const fields = expandPresent(instance, getProfile);
     const watches = new Set(listReferences(fields).map((reference) => this.#watch(namespace, reference)));
     for (const { users } of watches) users.add(key);

@@ -14,10 +14,10 @@ import {
 import { join } from 'node:path';
 import type { IdRange } from '../../../api/instance/raw-idmap.ts';
 import { isThere } from '../../../base/is-there.ts';
+import { replaceFile } from '../../../base/replace-file.ts';
 import { sha256Hex } from '../../../base/sha256-hex.ts';
 import type { Attachment, Attachments } from '../../device/driver.ts';
 import { HostError } from '../../exec/host-error.ts';
-import { writeFileAtomic } from '../../exec/write-file-atomic.ts';
 import { nameGeneration, type InputStore } from '../backend/input-store.ts';
 import type { InputFile, InputValues } from '../driver.ts';
 
@@ -39,7 +39,7 @@ export async function prepareInputFiles(
   needsRun: boolean,
 ): Promise<Attachments> {
   await rm(join(store.directory, 'files'), { recursive: true, force: true });
-  await writeFileAtomic(join(store.directory, mountsFile), JSON.stringify(mounts));
+  await replaceFile(join(store.directory, mountsFile), JSON.stringify(mounts));
   await updateInputFiles(store, values);
   const directories = mounts.paths.map((target): Attachment => ({
     kind: 'directory',

@@ -4,7 +4,7 @@ import { HostError } from '../../exec/host-error.ts';
 import type { RuntimeSpec } from '../driver.ts';
 import type { IdMap } from '../../id-map.ts';
 import { payloadCgroup } from '../../cgroup/cgroup-places.ts';
-import { lentDirectory } from './application/network-script.ts';
+import { providedDirectory } from './application/network-script.ts';
 import type { Launch } from './application/plan-launch.ts';
 import type { InstanceHost } from '../instance-host.ts';
 import { limitSettings } from '../../cgroup/limit-settings.ts';
@@ -136,7 +136,7 @@ function lxcfsEntries({ lxcfs }: LxcPlaces): readonly (readonly [string, string]
 function startEntries({ launch }: LxcPlaces): readonly (readonly [string, string])[] {
   if (launch === undefined) return [];
   return [
-    ['lxc.init.cmd', `${lentDirectory}/launch`],
+    ['lxc.init.cmd', `${providedDirectory}/launch`],
     ['lxc.signal.halt', `${launch.stopSignal}`],
   ];
 }

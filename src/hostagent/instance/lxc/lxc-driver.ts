@@ -1,12 +1,12 @@
 import { chmod, mkdir, readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Clock } from '../../../base/clock.ts';
+import { replaceFile } from '../../../base/replace-file.ts';
 import type { CommandRunner } from '../../exec/command.ts';
 import { HostError } from '../../exec/host-error.ts';
 import { isAlive } from '../../exec/process-identity.ts';
 import { ProcessWatch } from '../../exec/process-watch.ts';
 import type { Session, SessionRunner } from '../../exec/session.ts';
-import { writeFileAtomic } from '../../exec/write-file-atomic.ts';
 import type {
   FileWork,
   InputValues,
@@ -62,7 +62,7 @@ export async function createLxcDriver(deps: LxcDriverDeps): Promise<InstanceDriv
   await mkdir(directory, { recursive: true });
   // Each container's root is a different user, and must traverse this directory. Its contents have their own modes.
   await chmod(directory, 0o711);
-  await writeFileAtomic(join(directory, attachNicName), buildAttachNicScript(deps.portsDirectory), 0o700);
+  await replaceFile(join(directory, attachNicName), buildAttachNicScript(deps.portsDirectory), 0o700);
   return new LxcDriver(deps);
 }
 

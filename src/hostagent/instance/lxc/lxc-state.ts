@@ -1,11 +1,11 @@
 import { mkdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { replaceFile } from '../../../base/replace-file.ts';
 import { systemCodeOf } from '../../../base/system-code-of.ts';
 import type { Attachments } from '../../device/driver.ts';
 import { attachmentOf } from '../../device/nic.ts';
 import { hostErrorFrom } from '../../exec/host-error.ts';
 import type { ProcessIdentity } from '../../exec/process-identity.ts';
-import { writeFileAtomic } from '../../exec/write-file-atomic.ts';
 import type { InstanceLimits, InstanceProgram, RuntimeSpec } from '../driver.ts';
 
 /** Our own state of a container, besides liblxc's. Written before and after each start and stop. */
@@ -82,7 +82,7 @@ export function attachmentsOf({ devices }: RuntimeSpec): Attachments {
 
 export async function writeLxcState(directory: string, state: LxcState): Promise<void> {
   await mkdir(directory, { recursive: true, mode: 0o700 });
-  await writeFileAtomic(join(directory, fileName), JSON.stringify(state));
+  await replaceFile(join(directory, fileName), JSON.stringify(state));
 }
 
 /** Parses a stored definition, including one from an earlier release. Returns undefined if the value is not a definition. */

@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { Turns } from '../../../base/turns.ts';
+import { KeyedMutex } from '../../../base/keyed-mutex.ts';
 import { isDiskFull } from '../../exec/host-error.ts';
 import { readLxcState, writeLxcState, type LxcState } from './lxc-state.ts';
 
@@ -9,7 +9,7 @@ type OnChange = (name: string, state: LxcState) => void;
 export class LxcStates {
   readonly #directory: string;
   readonly #known = new Map<string, LxcState>();
-  readonly #turns = new Turns();
+  readonly #turns = new KeyedMutex();
   readonly #subscribers = new Set<OnChange>();
 
   constructor(directory: string) {

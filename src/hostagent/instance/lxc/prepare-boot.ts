@@ -3,13 +3,13 @@ import { join } from 'node:path';
 import { isNamespacedSysctl } from '../../../api/instance/sysctl.ts';
 import { isThere } from '../../../base/is-there.ts';
 import { isLxcfsRunning } from '../../../base/lxcfs.ts';
+import { replaceFile } from '../../../base/replace-file.ts';
 import { systemCodeOf } from '../../../base/system-code-of.ts';
 import { limitsDisk } from '../../cgroup/limit-settings.ts';
 import type { MemberCgroup } from '../../cgroup/member-cgroup.ts';
 import type { Attachments } from '../../device/driver.ts';
 import type { CommandRunner } from '../../exec/command.ts';
 import { HostError } from '../../exec/host-error.ts';
-import { writeFileAtomic } from '../../exec/write-file-atomic.ts';
 import { seedDirectory } from '../backend/build-cloud-seed.ts';
 import { InputStore, withSeedInputs } from '../backend/input-store.ts';
 import type { CloudSeed, RuntimeSpec, InstanceStep, KernelSpec } from '../driver.ts';
@@ -81,7 +81,7 @@ export async function prepareBoot(
     appArmorLabel,
     lxcfs: hasLxcfs ? lxcfsDirectory : undefined,
   });
-  await writeFileAtomic(join(directory, 'config'), config);
+  await replaceFile(join(directory, 'config'), config);
   const all = {
     ...attachments,
     ...listDefaultDevices(attachments),

@@ -1,10 +1,10 @@
 import { dirname, join } from 'node:path';
 import type { Clock } from '../../../base/clock.ts';
+import { replaceFile } from '../../../base/replace-file.ts';
 import type { Attachment, Attachments, DeviceSpec } from '../../device/driver.ts';
 import type { CommandRunner } from '../../exec/command.ts';
 import { HostError } from '../../exec/host-error.ts';
 import { isAlive } from '../../exec/process-identity.ts';
-import { writeFileAtomic } from '../../exec/write-file-atomic.ts';
 import { enterSettings, setFrozen, thawBelow } from '../../cgroup/cgroup-files.ts';
 import { locateCgroup, payloadCgroup } from '../../cgroup/cgroup-places.ts';
 import { portUndoCommand } from '../../network/port-script.ts';
@@ -152,7 +152,7 @@ export class RunningContainers {
   async writeBootScript(name: string, attachments: Attachments): Promise<void> {
     const places = await this.#placesOf(name);
     const script = buildBootScript(attachments, places, join(places.own, complaintsFile));
-    await writeFileAtomic(join(places.own, bootScriptFile), script, 0o700);
+    await replaceFile(join(places.own, bootScriptFile), script, 0o700);
   }
 
   async #isUp(name: string): Promise<boolean> {

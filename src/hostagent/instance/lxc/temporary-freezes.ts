@@ -1,5 +1,5 @@
 import type { Clock } from '../../../base/clock.ts';
-import { Turns } from '../../../base/turns.ts';
+import { KeyedMutex } from '../../../base/keyed-mutex.ts';
 import { hasComeToRest, isFrozen, setFrozen } from '../../cgroup/cgroup-files.ts';
 
 const restCheckMs = 5;
@@ -20,7 +20,7 @@ export class TemporaryFreezes {
   /**
    * Serializes access. A concurrent observation would mistake a temporary freeze for a requested one, and thaw the container.
    */
-  readonly #turns = new Turns();
+  readonly #turns = new KeyedMutex();
 
   constructor(clock: Clock) {
     this.#clock = clock;

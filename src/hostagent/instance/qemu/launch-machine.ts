@@ -162,7 +162,7 @@ export async function writeAgentLoader(
 ): Promise<readonly string[]> {
   if (!hasAgentLoader(spec)) return [];
   const share = join(home, guestFiles.loaderShare);
-const cd = join(home, guestFiles.loaderCd);
+  const cd = join(home, guestFiles.loaderCd);
   const scripts = { ...describeAgentScripts(spec), 'incus-agent': standIn, 'lxd-agent': standIn };
   await rm(share, { recursive: true, force: true });
   await mkdir(share);

@@ -1,9 +1,9 @@
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { parseJson } from '../../../base/json-object.ts';
+import { replaceFile } from '../../../base/replace-file.ts';
 import { readBootId, type ProcessIdentity } from '../../exec/process-identity.ts';
 import { readText } from '../../exec/read-text.ts';
-import { writeFileAtomic } from '../../exec/write-file-atomic.ts';
 import type { RuntimeSpec } from '../driver.ts';
 import type { AddressWidth } from './cpu/address-bits.ts';
 import type { Accelerator, ExpandedCpu } from './cpu/cpu-model.ts';
@@ -56,7 +56,7 @@ export async function readMachineState(home: string): Promise<MachineState | und
 
 export async function writeMachineState(home: string, state: MachineState): Promise<void> {
   await mkdir(home, { recursive: true, mode: 0o700 });
-  await writeFileAtomic(join(home, fileName), JSON.stringify(state));
+  await replaceFile(join(home, fileName), JSON.stringify(state));
 }
 
 function parse(text: string): Partial<MachineState> | null {

@@ -32,13 +32,13 @@ import {
 import type { MachineTools, QemuDriverDeps } from './machine-tools.ts';
 import { Monitor } from './monitor.ts';
 import { Pauses } from './pauses.ts';
-import { connectTap, plugNic, replugCable, unplugNic } from './devices/plug-nic.ts';
+import { connectTap, plugNic, toggleLink, unplugNic } from './devices/plug-nic.ts';
 import { connectQemuAgent, QemuAgent } from './guest/qemu-agent.ts';
 import { receiveMachine } from './migration/receive-machine.ts';
 import { forgetMemory, loadMemory, saveMemory, takeBack } from './migration/saved-memory.ts';
 import { Departure } from './migration/departure.ts';
-import { giveUpSending } from './migration/mirror.ts';
-import { hasStandIn, removeStandIn, settleStandIn } from './migration/stand-in.ts';
+import { abortSending } from './migration/mirror.ts';
+import { hasStagedState, removeStagedState, commitStagedState } from './migration/staged-state.ts';
 import { withRevert } from '../../exec/revert.ts';
 import { GuestFiles } from './guest/guest-files.ts';
 import { GuestMounts } from './guest/guest-mounts.ts';
@@ -191,7 +191,7 @@ export class Machine {
   /** See `MachineMemory`. */
   async withMemorySaved(work: () => Promise<void>, signal: AbortSignal): Promise<void> {
     if (this.#isMemoryInUse) throw new HostError('Busy', 'saving its memory: that is already in progress');
-    if (hasStandIn(this.tools))
+    if (hasStagedState(this.tools))
       throw new HostError('Busy', 'saving its memory: its live move has not finished');
     this.#isMemoryInUse = true;
     this.departure.forget();
@@ -223,12 +223,12 @@ export class Machine {
   /** See `MachineMemory`. */
   async settle(signal: AbortSignal): Promise<void> {
     const state = await this.load();
-    if (state !== undefined) await settleStandIn(this.tools, state, signal);
+    if (state !== undefined) await commitStagedState(this.tools, state, signal);
   }
 
   async receive(source: LiveSource, signal: AbortSignal): Promise<void> {
     const { spec } = await this.#beginStart(signal);
-    await removeStandIn(this.tools);
+    await removeStagedState(this.tools);
     await this.#save(await receiveMachine(this.tools, spec, source, signal));
   }
 
@@ -318,7 +318,7 @@ export class Machine {
     await enterSettings(cgroups, machineSettings(spec.limits, host), machineSettings(limits, host));
     this.departure.forget();
     // A mirror that is left from a move under an earlier musterd would prevent the disk from growing.
-    await giveUpSending(this.tools);
+    await abortSending(this.tools);
     // QEMU crashes if it has to grow a disk that it has released.
     await takeBack(this.tools, spec, signal);
     await throttleDisk(monitor, limits, signal);
@@ -346,7 +346,7 @@ export class Machine {
     if (device.type === 'nic') {
       await plugNic(this.tools, { start: run.start, slots }, device, signal);
       if (run.start.unconnected?.includes(device.id) === true)
-        await replugCable(this.tools, device.id, signal);
+        await toggleLink(this.tools, device.id, signal);
     }
     const unconnected = run.start.unconnected?.filter((id) => id !== device.id) ?? [];
     await this.#note({ ...run, slots }, { spec, unconnected });

@@ -252,7 +252,7 @@ class QemuDriver implements MachineDriver {
 /** Wraps a serial console or a screen. It has no size, signals or end of input, and lasts until either side closes. */
 function toSocketSession(socket: Socket, signal: AbortSignal): Session {
   const stdin = new PassThrough();
-const stdout = new PassThrough();
+  const stdout = new PassThrough();
   stdin.pipe(addAbortSignal(signal, socket), { end: false }).pipe(stdout);
   const ended = new Promise<number>((resolve, reject) => {
     socket.once('close', () => {

@@ -46,8 +46,8 @@ export function createSimSessions(
 
 function openSession([program = 'cat']: readonly string[], signal: AbortSignal): Session {
   const stdin = new PassThrough();
-const stdout = new PassThrough();
-const stderr = new PassThrough();
+  const stdout = new PassThrough();
+  const stderr = new PassThrough();
   const run = async (): Promise<number> => {
     if (program === 'cat') {
       stdin.pipe(stdout);

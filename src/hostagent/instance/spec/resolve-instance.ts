@@ -171,7 +171,7 @@ export function resolveInstance(instance: Instance, world: InstanceWorld): Resol
 }
 
 /** Returns the devices that resolve on their own, even if something else blocks the instance. */
-export function listSoundDevices(instance: Instance, world: InstanceWorld): readonly DeviceSpec[] {
+export function listResolvableDevices(instance: Instance, world: InstanceWorld): readonly DeviceSpec[] {
   const expansion = expandInstance(instance, world.getProfile);
   if (expansion.kind === 'missing') return [];
   return resolveDevices(instance, expansion.instance, world).devices.map(({ spec }) => spec);

@@ -1,7 +1,7 @@
 import type { Instance } from '../../../api/generated/instance.ts';
 import type { Member } from '../../../api/generated/member.ts';
 import { instances as resource } from '../../../api/generated/resources.ts';
-import { isUnheard } from '../../../api/healing/is-unheard.ts';
+import { isMemberOffline } from '../../../api/healing/is-member-offline.ts';
 import { keyOf } from '../../../api/resource.ts';
 import type { Informer } from '../../../runtime/informer.ts';
 import { commitDraft, type AgentTools } from '../../agent-tools.ts';
@@ -22,7 +22,7 @@ export async function commitReport(
   draft: Instance,
   signal: AbortSignal,
 ): Promise<Instance> {
-  if (isUnheard(deps.informers.members.get(deps.memberName))) return stored;
+  if (isMemberOffline(deps.informers.members.get(deps.memberName))) return stored;
   // A disk replacement waits until its "Started" phase is in the cache, so a phase change must trigger another reconcile.
   if (draft.status?.operation?.phase === stored.status?.operation?.phase) deps.ownReports.expect(draft);
   const written = await commitDraft(deps, resource, stored, draft, signal);

@@ -5,7 +5,7 @@ import type { ObjectName } from '../../../api/resource.ts';
 import type { WorkResult } from '../../../runtime/work-queue.ts';
 import { listDiscards } from '../../../api/healing/strays.ts';
 import { evaluateCopy } from '../../move/evaluate-copy.ts';
-import { mayBeTwin } from '../../move/may-be-twin.ts';
+import { mayBePausedByMove } from '../../move/paused-by-move.ts';
 import { removeCopy } from '../../move/spare-disk.ts';
 import { isUnusedByOtherMembers } from '../../storage/shared/find-orphans.ts';
 import type { InstanceObservation } from '../driver.ts';
@@ -222,7 +222,11 @@ async function stopHere(
   signal: AbortSignal,
 ): Promise<number | undefined> {
   if (observed === undefined || observed.state === 'Stopped') return undefined;
-  const { steps, wait } = planRemoval(observed, mayBeTwin(observed, record) ? 0 : stopGraceMs, clock.now());
+  const { steps, wait } = planRemoval(
+    observed,
+    mayBePausedByMove(observed, record) ? 0 : stopGraceMs,
+    clock.now(),
+  );
   if (steps.length > 0) {
     logger.warn({ instance: observed.name }, 'stopping an instance that is placed on another member');
   }

@@ -9,7 +9,7 @@ export function compareUsage(
 ): UsageSample {
   const rate = (count: (usage: InstanceUsage) => number): number => {
     const from = before === undefined ? 0 : count(before);
-const to = count(after);
+    const to = count(after);
     // Counters reset at each start.
     return (to < from ? to : to - from) / seconds;
   };

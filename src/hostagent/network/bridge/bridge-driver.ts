@@ -4,7 +4,7 @@ import type { Clock } from '../../../base/clock.ts';
 import { isThere } from '../../../base/is-there.ts';
 import { linkLocalAddress } from '../../../base/net/eui64.ts';
 import { readOnce } from '../../../base/read-once.ts';
-import { Turns } from '../../../base/turns.ts';
+import { KeyedMutex } from '../../../base/keyed-mutex.ts';
 import { keptStateOf } from '../../drift/kept-state.ts';
 import { keptTablesOf } from '../../drift/kept-tables.ts';
 import type { CommandRunner } from '../../exec/command.ts';
@@ -22,7 +22,7 @@ import { enableForwarding, ignoreAdvertisements, parseForwarding } from '../forw
 import { keepForNetwork } from '../keep-for-network.ts';
 import { networkInterfaceName } from '../names.ts';
 import { createPortGuard, type PortGuard } from '../port-guard.ts';
-import { buildBarredPort, buildOpenPort, buildPortRules, type PortAddresses } from '../port-rules.ts';
+import { buildBlockedPort, buildOpenPort, buildPortRules, type PortAddresses } from '../port-rules.ts';
 import { loadRules, dropTable } from '../nft-table.ts';
 import { removeLastNics } from '../remove-last-nics.ts';
 import { AddressBook, type Seat } from './address-book.ts';
@@ -57,7 +57,7 @@ export function createBridgeDriver(deps: BridgeDriverDeps): NetworkDriver {
   const routing = new PortRoutes(commands, deps.portsDirectory);
   const books = new Map<string, () => Promise<AddressBook>>();
   const services = new Map<string, DnsmasqProcess>();
-  const turns = new Turns();
+  const turns = new KeyedMutex();
   const secured = new Set<string>();
   const keptPolicies = new Map<string, BridgePolicies>();
   const toolsOf = ({ name }: Pick<NetworkRef, 'name'>): BridgeTools => {
@@ -326,7 +326,7 @@ async function barHost(
   signal: AbortSignal,
 ): Promise<void> {
   await routing.remove(id, signal);
-  await ports.put(spec, id, buildBarredPort(id), signal);
+  await ports.put(spec, id, buildBlockedPort(id), signal);
 }
 
 function namesOf({ dns, isJoined }: NetworkSpec, { name }: NetworkHost) {
@@ -364,7 +364,7 @@ async function removeHost(
   if (await ports.remove(network, id, signal)) await forgetHost(tools, network.interface, id, signal);
   else if (await ports.isUnfiltered(network, id)) {
     // Block the NIC: it is in no spec, as when its profile was deleted, so revoking its grant would otherwise have no effect.
-    await ports.put(network, id, buildBarredPort(id), signal);
+    await ports.put(network, id, buildBlockedPort(id), signal);
     await ports.enforce([id], signal, network.interface);
   }
 }

@@ -52,7 +52,7 @@ export function buildDnsmasqConfig(spec: NetworkSpec, directory: string): string
 function ipv4Lines(ipv4: Ipv4Spec): readonly string[] {
   const { address, dhcpExpirySeconds, nodeAddress } = ipv4;
   const gateway = hostOfCidr(address);
-const mask = maskOf(address);
+  const mask = maskOf(address);
   if (nodeAddress === undefined) {
     return lendableRanges(ipv4).map(
       ({ first, last }) => `dhcp-range=${formatIpv4(first)},${formatIpv4(last)},${mask},${dhcpExpirySeconds}`,

@@ -2,13 +2,13 @@ import { appendFile, mkdir, readdir, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import type { Clock } from '../../../base/clock.ts';
 import { isThere } from '../../../base/is-there.ts';
-import { oneAtATime } from '../../../base/turns.ts';
+import { oneAtATime } from '../../../base/keyed-mutex.ts';
+import { replaceFile } from '../../../base/replace-file.ts';
 import type { CommandRunner } from '../../exec/command.ts';
 import { listDirectory } from '../../exec/list-directory.ts';
 import { identifyProcess } from '../../exec/process-identity.ts';
 import { readText } from '../../exec/read-text.ts';
 import { findService, stopService, type Service } from '../../exec/service.ts';
-import { writeFileAtomic } from '../../exec/write-file-atomic.ts';
 import type { RenderedText } from '../driver.ts';
 import { addressesOf, type Leases, type Seat } from './address-book.ts';
 import {
@@ -75,7 +75,7 @@ export function createDnsmasqProcess(
     pidFile: join(directory, pidFile),
     mark: `--conf-file=${join(directory, 'dnsmasq-')}`,
   };
-  const inTurn = oneAtATime();
+  const withVolumeLock = oneAtATime();
 
   const findDigest = async (): Promise<string | undefined> =>
     (await findService(service))?.rest.replace(/\.conf$/, '');
@@ -103,21 +103,21 @@ export function createDnsmasqProcess(
   }
 
   return {
-    observe: () => inTurn(findDigest),
-    stop: (signal) => inTurn(() => stop(signal)),
+    observe: () => withVolumeLock(findDigest),
+    stop: (signal) => withVolumeLock(() => stop(signal)),
 
     async start({ text, digest }, signal) {
       for (const dir of [hostsDirectory, namesDirectory, domainsDirectory]) {
         await mkdir(join(directory, dir), { recursive: true, mode: 0o755 });
       }
-      await writeFileAtomic(configPath(digest), text, 0o644);
+      await replaceFile(configPath(digest), text, 0o644);
       // A mistake in raw.dnsmasq must not stop the server that is running.
       if ((await findDigest()) !== undefined)
         await commands.run(
           { program: 'dnsmasq', args: ['--test', `--conf-file=${configPath(digest)}`] },
           signal,
         );
-      await inTurn(() => restart(digest, signal));
+      await withVolumeLock(() => restart(digest, signal));
       await forgetOtherConfigs(digest);
     },
 
@@ -151,7 +151,7 @@ export function createDnsmasqProcess(
         [pathIn(namesDirectory, id), name === undefined ? '' : buildNameLines(seat, name)],
       ] as const;
       const changes = await Promise.all(files.map(([path, text]) => putFile(path, text)));
-      await inTurn(async () => {
+      await withVolumeLock(async () => {
         const stale = (await readText(stalePath)).split('\n');
         const isInTheWay = addressesOf(seat).some((address) => stale.includes(address));
         if (isInTheWay || stale.length > staleMax || changes.includes('replaced')) await refresh(signal);
@@ -163,7 +163,7 @@ export function createDnsmasqProcess(
       if (line === '') return;
       const seat = parseHostLine(line) ?? { hwaddr: '', ipv6Addresses: [] };
       await releaseLease(bridge, seat.hwaddr, signal);
-      await inTurn(async () => {
+      await withVolumeLock(async () => {
         const lines = `${addressesOf(seat).join('\n')}\n`;
         const [noted] = await Promise.allSettled([appendFile(stalePath, lines)]);
         for (const dir of [namesDirectory, domainsDirectory, hostsDirectory])
@@ -200,7 +200,7 @@ async function putFile(path: string, text: string): Promise<'made' | 'replaced' 
   if (before === text) return 'same';
   await mkdir(dirname(path), { recursive: true, mode: 0o755 });
   // dnsmasq ignores only names that end in "~". It would read any other temporary file, and never forget its entries.
-  await writeFileAtomic(path, text, 0o644, `${path}~`);
+  await replaceFile(path, text, 0o644, `${path}~`);
   return before === '' ? 'made' : 'replaced';
 }
 

@@ -1,11 +1,11 @@
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { linkLocalAddress } from '../../../base/net/eui64.ts';
+import { replaceFile } from '../../../base/replace-file.ts';
 import { expectRoute } from '../../drift/expectation.ts';
 import { keptStateOf } from '../../drift/kept-state.ts';
 import type { CommandRunner } from '../../exec/command.ts';
 import { readText } from '../../exec/read-text.ts';
-import { writeFileAtomic } from '../../exec/write-file-atomic.ts';
 import type { FarRoute, NetworkRef } from '../driver.ts';
 import { keepForNetwork } from '../keep-for-network.ts';
 import { routeProtocols } from '../route-protocols.ts';
@@ -38,9 +38,9 @@ export async function putFarRoutes(
     if (wanted !== '') await set(wanted);
   } else {
     await keptStateOf(commands).release(path);
-    await writeFileAtomic(path, 'changing\n');
+    await replaceFile(path, 'changing\n');
     await set(['0.0.0.0/0', '::/0'].map((all) => `route flush root ${all} ${own}\n`).join('') + wanted);
-    await (wanted === '' ? rm(path) : writeFileAtomic(path, wanted));
+    await (wanted === '' ? rm(path) : replaceFile(path, wanted));
   }
   if (wanted !== '') keepForNetwork(commands, path, network, [expected.map(expectRoute)]);
 }

@@ -33,7 +33,7 @@ function addressesIn(subnet: SubnetSpec | undefined): readonly string[] {
   if (subnet === undefined) return [];
   const { address, nodeAddress } = subnet;
   const gateway = hostOfCidr(address);
-const size = address.slice(address.indexOf('/'));
+  const size = address.slice(address.indexOf('/'));
   if (nodeAddress === undefined) return [gateway + size];
   return [nodeAddress + size, `${gateway}/${gateway.includes(':') ? 128 : 32}`];
 }

@@ -1,9 +1,9 @@
 import { stat } from 'node:fs/promises';
 import { isIPv4 } from 'node:net';
 import { join } from 'node:path';
+import { replaceFile } from '../../../base/replace-file.ts';
 import { listDirectory } from '../../exec/list-directory.ts';
 import { readText } from '../../exec/read-text.ts';
-import { writeFileAtomic } from '../../exec/write-file-atomic.ts';
 import { hostsDirectory, leasesFile, parseLeases } from './dnsmasq-config.ts';
 
 /**
@@ -36,6 +36,6 @@ async function migrateNetwork(directory: string): Promise<void> {
     if (address === undefined || taken.has(address) || rest.some((part) => isIPv4(part))) continue;
     taken.add(address);
     // A dnsmasq that is still running ignores only temporary files that end in "~".
-    await writeFileAtomic(path, `${[hwaddr, address, ...rest].join(',')}\n`, 0o644, `${path}~`);
+    await replaceFile(path, `${[hwaddr, address, ...rest].join(',')}\n`, 0o644, `${path}~`);
   }
 }

@@ -1,14 +1,14 @@
 import { mkdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { linkLocalAddress } from '../../../base/net/eui64.ts';
-import { oneAtATime } from '../../../base/turns.ts';
+import { oneAtATime } from '../../../base/keyed-mutex.ts';
+import { replaceFile } from '../../../base/replace-file.ts';
 import { expectRoute } from '../../drift/expectation.ts';
 import { keptStateOf } from '../../drift/kept-state.ts';
 import type { CommandRunner } from '../../exec/command.ts';
 import { HostError } from '../../exec/host-error.ts';
 import { listDirectory } from '../../exec/list-directory.ts';
 import { readText } from '../../exec/read-text.ts';
-import { writeFileAtomic } from '../../exec/write-file-atomic.ts';
 import type { NetworkSpec } from '../driver.ts';
 import { keepForNetwork } from '../keep-for-network.ts';
 import { routeProtocols } from '../route-protocols.ts';
@@ -37,7 +37,7 @@ const suffix = '.routes';
 export class PortRoutes {
   readonly #commands: CommandRunner;
   readonly #directory: string;
-  readonly #inTurn = oneAtATime();
+  readonly #withVolumeLock = oneAtATime();
 
   constructor(commands: CommandRunner, directory: string) {
     this.#commands = commands;
@@ -45,18 +45,19 @@ export class PortRoutes {
   }
 
   async put(port: RoutedPort, wanted: readonly string[], signal: AbortSignal): Promise<Routed> {
-    if (wanted.length > 0) return this.#inTurn(() => this.#route(port, wanted, signal));
+    if (wanted.length > 0) return this.#withVolumeLock(() => this.#route(port, wanted, signal));
     await this.remove(port.id, signal);
     return { routes: [] };
   }
 
   async remove(id: string, signal: AbortSignal): Promise<void> {
-    if ((await this.#read(id + suffix)).length > 0) await this.#inTurn(() => this.#hold(id, [], signal));
+    if ((await this.#read(id + suffix)).length > 0)
+      await this.#withVolumeLock(() => this.#hold(id, [], signal));
   }
 
   /** Releases the port's routes that are not in `wanted`, and returns the rest. */
   keep(id: string, wanted: readonly string[], signal: AbortSignal): Promise<readonly string[]> {
-    return this.#inTurn(async () => {
+    return this.#withVolumeLock(async () => {
       const kept = (await this.#read(id + suffix)).filter((subnet) => wanted.includes(subnet));
       await this.#hold(id, kept, signal);
       return kept;
@@ -109,7 +110,7 @@ export class PortRoutes {
     }
     const path = join(this.#directory, id + suffix);
     await mkdir(this.#directory, { recursive: true, mode: 0o700 });
-    await (subnets.length === 0 ? rm(path) : writeFileAtomic(path, subnets.join('\n'), 0o600));
+    await (subnets.length === 0 ? rm(path) : replaceFile(path, subnets.join('\n'), 0o600));
   }
 
   /** Returns the subnets that other ports or the host itself route. The default route overlaps nothing. */

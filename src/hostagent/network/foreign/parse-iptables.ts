@@ -1,6 +1,6 @@
 import {
   elsewhere,
-  ifSure,
+  keepIfCertain,
   matchesName,
   type Chain,
   type Packet,
@@ -35,7 +35,7 @@ function evaluate(words: readonly string[], packet: Packet): Verdict | undefined
     if (isNegated) at += 1;
     const [option = '', value = ''] = words.slice(at, at + 2);
     if (option === '-j' || option === '-g')
-      return ifSure(isSure, verdicts.get(value) ?? { chain: value, isGoto: option === '-g' });
+      return keepIfCertain(isSure, verdicts.get(value) ?? { chain: value, isGoto: option === '-g' });
     if (option === '-s' && packet.isFromMember === true && words.includes('ACCEPT')) continue;
     const isMatch = matches(option, value, packet);
     if (isMatch === isNegated) return undefined;

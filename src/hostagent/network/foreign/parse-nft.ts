@@ -1,7 +1,7 @@
 import { isJsonObject } from '../../../base/json-object.ts';
 import {
   elsewhere,
-  ifSure,
+  keepIfCertain,
   matchesName,
   type Chain,
   type Packet,
@@ -68,7 +68,7 @@ function evaluate(statements: readonly Json[], packet: Packet): Verdict | undefi
     if (isMatch === false) return undefined;
     isSure &&= isMatch === true;
     const verdict = verdictOf(statement);
-    if (verdict !== undefined) return ifSure(isSure, verdict);
+    if (verdict !== undefined) return keepIfCertain(isSure, verdict);
   }
   return undefined;
 }

@@ -59,7 +59,7 @@ export function findDropping({ chains }: Table, packet: Packet): string | undefi
  * Skips a rule that may or may not match, unless its verdict is `return`. Such a rule is assumed to exempt the packet from a
  * chain that drops unusual packets.
  */
-export function ifSure(isSure: boolean, verdict: Verdict): Verdict | undefined {
+export function keepIfCertain(isSure: boolean, verdict: Verdict): Verdict | undefined {
   return isSure || verdict === 'return' ? verdict : undefined;
 }
 

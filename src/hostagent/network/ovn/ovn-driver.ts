@@ -2,10 +2,10 @@ import { mkdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { logicalPortName } from '../../../api/network/ovn.ts';
 import { isThere } from '../../../base/is-there.ts';
+import { replaceFile } from '../../../base/replace-file.ts';
 import { HostError } from '../../exec/host-error.ts';
 import { listDirectory } from '../../exec/list-directory.ts';
 import { readText } from '../../exec/read-text.ts';
-import { writeFileAtomic } from '../../exec/write-file-atomic.ts';
 import { listTables } from '../../ovn/host-network.ts';
 import { formatMarks, integrationBridge, type Switch } from '../../ovn/open-switch.ts';
 import type { OvnHost } from '../../ovn/ovn-host.ts';
@@ -53,7 +53,7 @@ export function createOvnDriver(deps: OvnDriverDeps): NetworkDriver {
       switch (step.action) {
         case 'putPiece':
           await mkdir(ports.directoryOf(network), { recursive: true, mode: 0o700 });
-          await writeFileAtomic(ownerFile(network), step.piece.text);
+          await replaceFile(ownerFile(network), step.piece.text);
           return;
         case 'putHost':
           return ports.put(step.network, step.host, signal);
@@ -103,7 +103,7 @@ class OvnPorts {
     const { id } = host;
     const note = join(this.directoryOf(network), id);
     const isNoted = await isThere(note);
-    if (!isNoted) await writeFileAtomic(note, '');
+    if (!isNoted) await replaceFile(note, '');
     const end = switchEndOf(id, await this.#openSwitch(signal));
     const rules = buildSplice(host, end);
     await this.#guard.put(network, id, rules, signal);

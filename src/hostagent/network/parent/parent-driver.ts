@@ -2,12 +2,12 @@ import { mkdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { parentTypes, type ParentType } from '../../../api/network/parent-network.ts';
 import type { Clock } from '../../../base/clock.ts';
+import { replaceFile } from '../../../base/replace-file.ts';
 import { expectLink } from '../../drift/expectation.ts';
 import { keptStateOf } from '../../drift/kept-state.ts';
 import type { CommandRunner } from '../../exec/command.ts';
 import { HostError } from '../../exec/host-error.ts';
 import { readText } from '../../exec/read-text.ts';
-import { writeFileAtomic } from '../../exec/write-file-atomic.ts';
 import {
   hostPiece,
   type NetworkDriver,
@@ -85,7 +85,7 @@ function createParentDriver(type: ParentType, deps: ParentDriverDeps): NetworkDr
   async function putPiece(network: NetworkSpec, { id }: Piece): Promise<void> {
     if (id === pieceIds.owner) {
       await mkdir(directoryOf(network), { recursive: true, mode: 0o700 });
-      await writeFileAtomic(ownerOf(network), network.uid, 0o600);
+      await replaceFile(ownerOf(network), network.uid, 0o600);
     } else {
       const lack = `this member has no ${type === 'host-bridge' ? 'bridge' : 'interface'} ${network.parent ?? ''}`;
       throw new HostError(

@@ -13,7 +13,7 @@ import type { NetworkHost, NetworkRef, NetworkSpec, RenderedText } from '../driv
 import { isOwnedByOtherNetwork, markOf } from '../network-mark.ts';
 import { dropTable } from '../nft-table.ts';
 import { createPortGuard, type PortGuard } from '../port-guard.ts';
-import { buildBarredPort, buildOpenPort, buildPortRules } from '../port-rules.ts';
+import { buildBlockedPort, buildOpenPort, buildPortRules } from '../port-rules.ts';
 import {
   portScriptCommand,
   portScriptOf,
@@ -171,7 +171,7 @@ function wire(type: ParentType, wiring: Wiring): Lines {
 function buildRules(type: ParentType, host: NetworkHost): RenderedText {
   const { id, hwaddr, ipv4Address, ipv6Address, routes = [], nic } = host;
   const link = { hwaddr, linkLocal: linkLocalAddress(hwaddr) };
-  if (nic?.refusal !== undefined) return buildBarredPort(id);
+  if (nic?.refusal !== undefined) return buildBlockedPort(id);
   if (host.isUnfiltered) return buildOpenPort(id, host);
   const own = (address: string | undefined) =>
     address === undefined ? (type === 'routed' || type === 'p2p' ? [] : 'any') : [address];

@@ -36,7 +36,7 @@ export function renderWireGuard(
   memberName: string,
 ): WireGuardSpec | undefined {
   const port = findWireGuardPort(cluster);
-const all = cluster?.status?.wireGuardPeers ?? [];
+  const all = cluster?.status?.wireGuardPeers ?? [];
   const own = all.find(({ member }) => member === memberName);
   if (port === undefined || own === undefined) return undefined;
   const peers = all.flatMap(({ address, endpoint, member, publicKey }) =>

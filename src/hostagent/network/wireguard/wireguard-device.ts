@@ -3,6 +3,7 @@ import { mkdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { isThere } from '../../../base/is-there.ts';
 import { canonicalSubnet } from '../../../base/net/subnets.ts';
+import { replaceFile } from '../../../base/replace-file.ts';
 import { sha256Hex } from '../../../base/sha256-hex.ts';
 import { expectAddress, expectLink, expectMtu, expectRoute, expectUp } from '../../drift/expectation.ts';
 import { keptStateOf } from '../../drift/kept-state.ts';
@@ -11,7 +12,6 @@ import type { CommandRunner } from '../../exec/command.ts';
 import { findProgram } from '../../exec/find-program.ts';
 import { HostError, isHostError } from '../../exec/host-error.ts';
 import { readText } from '../../exec/read-text.ts';
-import { writeFileAtomic } from '../../exec/write-file-atomic.ts';
 import { listLinks, type Link } from '../list-links.ts';
 import { tunnelMark, wireGuardPrefix } from '../names.ts';
 import { dropTable, loadRules } from '../nft-table.ts';
@@ -157,7 +157,7 @@ export class WireGuardDevice {
     if (pem === '') {
       pem = generateKeyPairSync('x25519').privateKey.export({ format: 'pem', type: 'pkcs8' }).toString();
       await mkdir(this.#directory, { recursive: true, mode: 0o700 });
-      await writeFileAtomic(file, pem, 0o600);
+      await replaceFile(file, pem, 0o600);
     }
     const { d = '', x = '' } = createPrivateKey(pem).export({ format: 'jwk' });
     const toBase64 = (text: string): string => Buffer.from(text, 'base64url').toString('base64');

@@ -1,6 +1,6 @@
 import { hash } from 'node:crypto';
 import { mkfsBtrfs } from '../../../base/mkfs-btrfs.ts';
-import { Turns } from '../../../base/turns.ts';
+import { KeyedMutex } from '../../../base/keyed-mutex.ts';
 import { HostError, isHostError } from '../../exec/host-error.ts';
 import type { PoolRef } from '../driver.ts';
 import type { PoolFiles } from '../pool-files.ts';
@@ -110,7 +110,7 @@ export function createBtrfsDisks(files: PoolFiles): BtrfsDisks {
   const script = (text: string, args: readonly string[], signal: AbortSignal, timeoutMs?: number) =>
     files.run('sh', ['-c', text, 'disk', ...args], signal, timeoutMs);
 
-  const turns = new Turns();
+  const turns = new KeyedMutex();
   /** Serialized, so that two pools do not count on the same free space. */
   const reserveSpace = (pool: PoolRef, bytes: number, signal: AbortSignal, take: () => Promise<unknown>) =>
     turns.take('room', signal, async () => {

@@ -2,7 +2,7 @@ import { join } from 'node:path';
 
 import { readCommand } from '../../exec/stream-command.ts';
 import { collectSubvolumes, describeListingSubvolumes, encodeSubvolumes } from '../content/subvolumes.ts';
-import { findEntry, lookInto, nameSnapshot } from '../content/tree-entries.ts';
+import { findEntry, inspectPool, nameSnapshot } from '../content/tree-entries.ts';
 import { readOwned } from '../content/tree-owners.ts';
 import type { TreeDriverDeps } from '../content/trees.ts';
 import type { PoolRef, SnapshotRef } from '../driver.ts';
@@ -15,7 +15,7 @@ export async function openSubvolume(
   snapshot: SnapshotRef,
   signal: AbortSignal,
 ): Promise<TrackedSnapshot | undefined> {
-  const { entries } = await lookInto(deps.files, pool, signal);
+  const { entries } = await inspectPool(deps.files, pool, signal);
   const directory = findEntry(pool, entries, nameSnapshot(snapshot));
   if ((await readOwned(deps, directory, signal)).storedAs !== 0) return undefined;
   const nested = readCommand(deps.sessions, describeListingSubvolumes(directory), signal);

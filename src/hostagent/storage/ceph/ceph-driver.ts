@@ -3,7 +3,7 @@ import { isHostError } from '../../exec/host-error.ts';
 import { tagReceiver } from '../../transfer/volume-transfer.ts';
 import type { BlockDevices, Disk, DiskListing, PoolStep } from '../block/block-devices.ts';
 import { createBlockDriver } from '../block/block-driver.ts';
-import { doomedPrefix, draftPrefix } from '../content/tree-entries.ts';
+import { pendingRemovalPrefix, draftPrefix } from '../content/tree-entries.ts';
 import { unshared } from '../disk-usage.ts';
 import type { PoolRef, StorageDriver, PoolUsage } from '../driver.ts';
 import { nameDraft, nameSuccessor, subjectOf } from '../mounted/disk-names.ts';
@@ -180,11 +180,11 @@ async function findVanished(work: RbdWork, images: readonly string[]): Promise<r
 }
 
 function doomedPrefixOf({ member = '' }: PoolRef): string {
-  return `${doomedPrefix}${tagReceiver(member)}-`;
+  return `${pendingRemovalPrefix}${tagReceiver(member)}-`;
 }
 
 function isDoomed(image: string): boolean {
-  return image.startsWith(doomedPrefix);
+  return image.startsWith(pendingRemovalPrefix);
 }
 
 /** Returns the usage as users see it, without Ceph's replicas. */

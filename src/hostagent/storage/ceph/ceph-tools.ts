@@ -60,7 +60,7 @@ const logLine = /\d{4}-\d\d-\d\dT[\d:.+-]+ [0-9a-f]+ +-?\d+ .*\n/g;
  * Returns undefined if the tool fails with this message. Exit codes do not distinguish a missing image from a
  * missing keyring.
  */
-export async function unlessSaid<T>(complaint: RegExp, answer: Promise<T>): Promise<T | undefined> {
+export async function ignoreMatchingError<T>(complaint: RegExp, answer: Promise<T>): Promise<T | undefined> {
   try {
     return await answer;
   } catch (error) {

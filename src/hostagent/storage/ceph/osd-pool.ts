@@ -1,6 +1,6 @@
 import { HostError } from '../../exec/host-error.ts';
 import { listLoginArgs } from './ceph-login.ts';
-import { answerMs, askJson, createCephTools, unlessSaid, type CephTools } from './ceph-tools.ts';
+import { answerMs, askJson, createCephTools, ignoreMatchingError, type CephTools } from './ceph-tools.ts';
 
 // rbd has a message of its own for a pool named `rbd`.
 const absence = /error opening pool .*\(2\)|error opening default pool|namespace .* does not exist/;
@@ -15,7 +15,7 @@ own=$1; shift
 
 /** Returns undefined if Ceph reports that the pool does not exist. */
 export function listImages({ rbd }: CephTools): Promise<readonly string[] | undefined> {
-  return unlessSaid(absence, askJson(rbd, ['ls']));
+  return ignoreMatchingError(absence, askJson(rbd, ['ls']));
 }
 
 export async function createPool(tools: CephTools): Promise<void> {
@@ -53,7 +53,7 @@ async function makeOsdPool({ files, pool, signal, osdPool, namespace: draft }: C
     await ceph(['osd', 'pool', 'set', draft, 'size', `${replicas}`, '--yes-i-really-mean-it']);
   await ceph(['osd', 'pool', 'application', 'enable', draft, 'rbd']);
   await rados(['put', madeObject, '/dev/null']);
-  await unlessSaid(/File exists/, rbd(['namespace', 'create']));
+  await ignoreMatchingError(/File exists/, rbd(['namespace', 'create']));
   await ceph(['osd', 'pool', 'rename', draft, osdPool]);
 }
 
@@ -65,17 +65,18 @@ export async function deletePool(tools: CephTools): Promise<void> {
     return;
   }
   if ((await isAllOurs(tools)) && (await deleteOsdPool(tools, osdPool))) return;
-  await unlessSaid(/error removing .*\(2\)/, tools.rados(['rm', madeObject]));
+  await ignoreMatchingError(/error removing .*\(2\)/, tools.rados(['rm', madeObject]));
   await rbd(['namespace', 'remove']);
 }
 
 async function isAllOurs({ files, namespace, osdPool, pool, rados, signal }: CephTools): Promise<boolean> {
-  if ((await unlessSaid(/error stat-ing .*\(2\)/, rados(['stat', madeObject]))) === undefined) return false;
+  if ((await ignoreMatchingError(/error stat-ing .*\(2\)/, rados(['stat', madeObject]))) === undefined)
+    return false;
   const where = [...listLoginArgs(pool.settings?.ceph), '--pool', osdPool];
   return (await files.run('sh', ['-c', foreignScript, 'list', namespace, ...where], signal, answerMs)) === '';
 }
 
 async function deleteOsdPool({ ceph }: CephTools, name: string): Promise<boolean> {
   const deletion = ceph(['osd', 'pool', 'delete', name, name, '--yes-i-really-really-mean-it']);
-  return (await unlessSaid(/^Error (EPERM|EACCES)/m, deletion)) !== undefined;
+  return (await ignoreMatchingError(/^Error (EPERM|EACCES)/m, deletion)) !== undefined;
 }

@@ -1,8 +1,8 @@
 import type { Clock } from '../../../base/clock.ts';
 import { HostError } from '../../exec/host-error.ts';
 import type { Disk } from '../block/block-devices.ts';
-import { doomedPrefix, draftPrefix, imagePrefix } from '../content/tree-entries.ts';
-import { askJson, unlessSaid, wholeDiskMs, type CephTools } from './ceph-tools.ts';
+import { pendingRemovalPrefix, draftPrefix, imagePrefix } from '../content/tree-entries.ts';
+import { askJson, ignoreMatchingError, wholeDiskMs, type CephTools } from './ceph-tools.ts';
 import { listImages } from './osd-pool.ts';
 
 type RemovalTools = CephTools & { readonly clock: Clock };
@@ -34,7 +34,7 @@ export async function cloneImage(tools: CephTools, from: Disk, image: string, ma
   const isAtRest = from.name.includes('@');
   await (isAtRest ? cloneAtRest(tools, from.id, image) : cloneInUse(tools, from.id, image, mark));
   if (from.name.startsWith(imagePrefix)) return;
-  const inherited = await unlessSaid(
+  const inherited = await ignoreMatchingError(
     /failed to get metadata .*\(2\)/,
     tools.rbd(['image-meta', 'get', from.id, depthKey]),
   );
@@ -47,11 +47,11 @@ export async function cloneImage(tools: CephTools, from: Disk, image: string, ma
 /** Clones an unchanging image. Its clones share one RBD snapshot, as Linux cannot map a parent with over 510 snapshots. */
 async function cloneAtRest(tools: CephTools, from: string, image: string): Promise<void> {
   const base = `${from}@base`;
-  if ((await unlessSaid(/clone error: \(2\)/, clone(tools, base, image))) !== undefined) return;
+  if ((await ignoreMatchingError(/clone error: \(2\)/, clone(tools, base, image))) !== undefined) return;
   // The snapshot gets its final name last, because an interrupted one has no object map, and cannot be cloned.
   const moment = await takeMoment(tools, from, image);
   const naming = tools.rbd(['snap', 'rename', locate(tools, moment), locate(tools, base)]);
-  if ((await unlessSaid(/File exists/, naming)) === undefined) await snap(tools, 'rm', moment);
+  if ((await ignoreMatchingError(/File exists/, naming)) === undefined) await snap(tools, 'rm', moment);
   await clone(tools, base, image);
 }
 
@@ -65,7 +65,7 @@ async function cloneInUse(tools: CephTools, from: string, image: string, mark?: 
 /** Creates and returns an RBD snapshot that is named after the clone that it is for, so no other operation uses it. */
 async function takeMoment(tools: CephTools, from: string, image: string): Promise<string> {
   const moment = `${from}@${image}`;
-  if ((await unlessSaid(/File exists/, snap(tools, 'create', moment))) === undefined) {
+  if ((await ignoreMatchingError(/File exists/, snap(tools, 'create', moment))) === undefined) {
     // The existing snapshot is from an interrupted attempt, so its content is outdated.
     await snap(tools, 'rm', moment);
     await snap(tools, 'create', moment);
@@ -93,7 +93,7 @@ export async function renameImage(tools: CephTools, image: string, to: string): 
 
 /** Runs an `rbd` command that claims a name. If a killed rename left a stale `rbd_id` object, removes that and retries. */
 async function takeName(tools: CephTools, image: string, args: readonly string[]): Promise<string> {
-  const answer = await unlessSaid(/File exists/, tools.rbd(args));
+  const answer = await ignoreMatchingError(/File exists/, tools.rbd(args));
   if (answer !== undefined) return answer;
   if ((await listImages(tools))?.includes(image) === false) await tools.rados(['rm', `rbd_id.${image}`]);
   return tools.rbd(args);
@@ -102,7 +102,7 @@ async function takeName(tools: CephTools, image: string, args: readonly string[]
 /** An image with clones moves to the trash, and Ceph removes it together with the last clone. */
 export async function removeImage(tools: RemovalTools, image: string): Promise<void> {
   // A partly removed image can no longer be opened.
-  await unlessSaid(
+  await ignoreMatchingError(
     /error opening image .*\(2\)/,
     tools.rbd(['snap', 'purge', '--no-progress', image], wholeDiskMs),
   );
@@ -119,7 +119,9 @@ export async function removeUnusedParents(tools: RemovalTools): Promise<void> {
   for (let count = Infinity; ;) {
     const trash = await askJson<TrashEntry[]>(tools.rbd, ['trash', 'ls']);
     // Only images that Muster put into the trash. Those with other names belong to an administrator.
-    const parents = trash.filter(({ name }) => name.startsWith(doomedPrefix) || name.startsWith(draftPrefix));
+    const parents = trash.filter(
+      ({ name }) => name.startsWith(pendingRemovalPrefix) || name.startsWith(draftPrefix),
+    );
     if (parents.length >= count) return;
     count = parents.length;
     for (const { id, name } of parents) {
@@ -135,9 +137,10 @@ async function removeOnceUnwatched(
   args: readonly string[],
   harmless: RegExp,
 ): Promise<void> {
-  const remove = async (): Promise<string> => (await unlessSaid(harmless, rbd(args, wholeDiskMs))) ?? '';
+  const remove = async (): Promise<string> =>
+    (await ignoreMatchingError(harmless, rbd(args, wholeDiskMs))) ?? '';
   const untilMs = clock.monotonicMs() + forgetClientMs;
-  while ((await unlessSaid(/still has watchers/, remove())) === undefined) {
+  while ((await ignoreMatchingError(/still has watchers/, remove())) === undefined) {
     if (clock.monotonicMs() > untilMs)
       throw new HostError('Busy', `removing ${image}: a Ceph client has it open; "rbd status" shows which`);
     await clock.sleep(retryMs, signal);

@@ -3,7 +3,7 @@ import { HostError } from '../../exec/host-error.ts';
 import type { Disk } from '../block/block-devices.ts';
 import { subjectOf } from '../mounted/disk-names.ts';
 import { isRawDisk } from '../raw/raw-device.ts';
-import { askJson, unlessSaid, type CephTools } from './ceph-tools.ts';
+import { askJson, ignoreMatchingError, type CephTools } from './ceph-tools.ts';
 
 /**
  * Records which member has a disk. RBD's own lock cannot do that, because any client can take it. This lock is on the
@@ -109,7 +109,7 @@ export async function takeLock(
 ): Promise<void> {
   const who = ['--lock-cookie', cookie, '--lock-description', tools.pool.member ?? ''];
   const taking = tools.rados(['lock', 'get', object, lockNames[role], ...who]);
-  if ((await unlessSaid(/resource busy/, taking)) === undefined)
+  if ((await ignoreMatchingError(/resource busy/, taking)) === undefined)
     throw describeHeld(tools, disk, await findHolder(tools, object, role));
 }
 
@@ -162,7 +162,7 @@ async function findHeader({ rbd }: CephTools, disk: Disk): Promise<string> {
 
 async function findHolder({ rados }: CephTools, object: string, role: LockRole): Promise<Holder | undefined> {
   const answer = askJson<{ lockers: Holder[] }>(rados, ['lock', 'info', object, lockNames[role]]);
-  return (await unlessSaid(/(get_lock_info|error opening pool).*\(2\)/, answer))?.lockers[0];
+  return (await ignoreMatchingError(/(get_lock_info|error opening pool).*\(2\)/, answer))?.lockers[0];
 }
 
 async function breakLock(
@@ -171,7 +171,7 @@ async function breakLock(
   role: LockRole,
   { name, cookie }: Holder,
 ): Promise<void> {
-  await unlessSaid(
+  await ignoreMatchingError(
     /failed breaking lock: \(2\)/,
     rados(['lock', 'break', object, lockNames[role], name, '--lock-cookie', cookie]),
   );

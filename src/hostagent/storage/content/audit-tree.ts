@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import type { Command } from '../../exec/command.ts';
 import { HostError } from '../../exec/host-error.ts';
-import { fewestIds, maxIds } from '../../id-map.ts';
+import { minIdCount, maxIds } from '../../id-map.ts';
 import { borrowedDirectory, diskProgram, withBorrowed } from '../disk-program.ts';
 import type { PoolFiles } from '../pool-files.ts';
 import type { OwnedTree } from './as-root-of.ts';
@@ -18,7 +18,7 @@ export async function auditTree(files: PoolFiles, tree: OwnedTree, signal: Abort
   const { directory, owner, ids, storedAs } = tree;
   // Only trees with unshifted IDs can hold a privileged container's files.
   const isShifted = storedAs !== 0;
-  const base = isShifted && ids.count === fewestIds ? undefined : storedAs;
+  const base = isShifted && ids.count === minIdCount ? undefined : storedAs;
   const found = await audit(files, describeAudit(directory, base), signal);
   const highestId = Number(found.get('id')?.detail ?? 0);
   const needsArchive = found.has('deep') || (found.has('flags') && !isShifted);
@@ -48,7 +48,7 @@ export async function requireAdoptable(
     withBorrowed({ pid, directory }, describeAudit(borrowedDirectory, base)),
     signal,
   );
-  const hasHighId = Number(found.get('id')?.detail) >= fewestIds;
+  const hasHighId = Number(found.get('id')?.detail) >= minIdCount;
   const kinds = [...privilegedKinds, 'deep', ...(hasHighId ? ['id'] : [])];
   const [cause] = kinds.flatMap((kind) => found.get(kind)?.cause ?? []);
   if (cause !== undefined)

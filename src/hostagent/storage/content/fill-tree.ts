@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { orAborted } from '../../../base/or-aborted.ts';
 import { stallTimeoutMs } from '../../exec/command.ts';
 import { isHostError } from '../../exec/host-error.ts';
-import { fewestIds, type IdMap } from '../../id-map.ts';
+import { minIdCount, type IdMap } from '../../id-map.ts';
 import type { ReportProgress } from '../../jobs.ts';
 import type { PoolRef, VolumeImage, VolumeOrigin } from '../driver.ts';
 import { volumesOf } from '../pool-files.ts';
@@ -10,8 +10,8 @@ import { auditTree } from './audit-tree.ts';
 import { flushFiles } from './copy-files.ts';
 import { readImageSubvolumes, recreateSubvolumes } from './subvolumes.ts';
 import { trackCopy } from './track-copy.ts';
-import { findEntry, lookInto, nameImage, nameSnapshot, withDraft } from './tree-entries.ts';
-import { giveTo, workerOf } from './tree-owners.ts';
+import { findEntry, inspectPool, nameImage, nameSnapshot, withDraft } from './tree-entries.ts';
+import { setTreeOwner, workerOf } from './tree-owners.ts';
 import {
   allowanceOf,
   exceedsUsual,
@@ -77,7 +77,7 @@ async function fillFromImage(
       : await cacheImage(
           deps,
           pool,
-          { from, isForDisk, ids: { ...own, count: fewestIds } },
+          { from, isForDisk, ids: { ...own, count: minIdCount } },
           report,
           signal,
         ).catch((error: unknown) => {
@@ -149,7 +149,7 @@ async function cacheImage(
     await orAborted(ended, signal);
   }
   const make = async (): Promise<void> => {
-    const { entries } = await lookInto(files, pool, signal);
+    const { entries } = await inspectPool(files, pool, signal);
     if (entries.includes(name)) return;
     await withDraft(deps, pool, { name, entries }, signal, async (draft) => {
       await unpack(
@@ -158,7 +158,7 @@ async function cacheImage(
         report,
         signal,
       );
-      await giveTo(files, { base: 0 }, draft, signal);
+      await setTreeOwner(files, { base: 0 }, draft, signal);
       await files.run('mv', ['-T', '--', draft, path], signal);
     });
   };

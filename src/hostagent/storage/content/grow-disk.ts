@@ -5,7 +5,7 @@ import { diskProgram } from '../disk-program.ts';
 import type { PoolRef, StorageStep } from '../driver.ts';
 import type { PoolFiles } from '../pool-files.ts';
 import { roundRawBytes } from '../raw/raw-device.ts';
-import { findEntry, lookInto } from './tree-entries.ts';
+import { findEntry, inspectPool } from './tree-entries.ts';
 import { machineDiskFile } from './unpack-disk.ts';
 
 // The timeout is long, because growing a disk waits until the guest's pending writes are flushed.
@@ -17,7 +17,7 @@ export async function growDisk(
   { name, sizeBytes }: Extract<StorageStep, { action: 'growDisk' }>,
   signal: AbortSignal,
 ): Promise<void> {
-  const { entries } = await lookInto(files, pool, signal);
+  const { entries } = await inspectPool(files, pool, signal);
   await growDiskIn(files, findEntry(pool, entries, name), sizeBytes, signal);
 }
 

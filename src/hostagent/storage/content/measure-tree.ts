@@ -1,7 +1,7 @@
 import { stallTimeoutMs } from '../../exec/command.ts';
 import { type DiskUsage, sumUsage } from '../disk-usage.ts';
 import type { PoolRef } from '../driver.ts';
-import { findEntry, lookInto, parseSnapshot } from './tree-entries.ts';
+import { findEntry, inspectPool, parseSnapshot } from './tree-entries.ts';
 import type { TreeDriver } from './trees.ts';
 
 /** See `StorageDriver.measureVolume`. */
@@ -11,7 +11,7 @@ export async function measureTree(
   volume: string,
   signal: AbortSignal,
 ): Promise<number> {
-  const { entries } = await lookInto(files, pool, signal);
+  const { entries } = await inspectPool(files, pool, signal);
   const parts: DiskUsage[] = [];
   for (const entry of [volume, ...entries.filter((one) => parseSnapshot(one)?.volume === volume)]) {
     const directory = findEntry(pool, entries, entry);

@@ -8,7 +8,7 @@ import type { TreeDriverDeps, TreeDriver } from './trees.ts';
 
 // Volume names never start with a dot, and contain no "@", which separates a volume from its snapshot.
 export const draftPrefix = '.new-';
-export const doomedPrefix = '.old-';
+export const pendingRemovalPrefix = '.old-';
 export const imagePrefix = 'image@';
 const digestPrefix = 'sha256:';
 const tidyMs = 10_000;
@@ -61,8 +61,8 @@ export async function removeEntry(
   name: string,
   signal: AbortSignal,
 ): Promise<void> {
-  const doomed = join(volumesOf(pool), `${doomedPrefix}${name}`);
-  if (entries.includes(`${doomedPrefix}${name}`)) await trees.remove(doomed, signal);
+  const doomed = join(volumesOf(pool), `${pendingRemovalPrefix}${name}`);
+  if (entries.includes(`${pendingRemovalPrefix}${name}`)) await trees.remove(doomed, signal);
   if (!entries.includes(name)) return;
   if ((await trees.removeAtOnce?.(join(volumesOf(pool), name), signal)) === true) return;
   await files.run('mv', ['-T', '--', join(volumesOf(pool), name), doomed], signal);
@@ -113,7 +113,7 @@ export function findLeftovers(
     .filter(
       (name) =>
         (name.startsWith(draftPrefix) && trees.areShared !== true) ||
-        name.startsWith(doomedPrefix) ||
+        name.startsWith(pendingRemovalPrefix) ||
         isAbandoned(name, clock.now()),
     )
     .map((name) => join(volumesOf(pool), name))
@@ -127,7 +127,7 @@ export function volumeOfPart({ trees }: TreeDriver, entry: string): string | und
 }
 
 /** Lists the pool. Throws if the location holds another pool, or is a mount point without its disk. */
-export async function lookInto(files: PoolFiles, pool: PoolRef, signal: AbortSignal): Promise<PoolPlace> {
+export async function inspectPool(files: PoolFiles, pool: PoolRef, signal: AbortSignal): Promise<PoolPlace> {
   const place = await files.look(pool, signal);
   if (place.mark === pool.uid) return place;
   throw new HostError('NotFound', `looking for pool ${pool.name}: it is not at ${pool.source}`);

@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { countIds, fewestIds, groupOfIds, idsOfOwner, type IdMap } from '../../id-map.ts';
+import { countIds, minIdCount, groupOfIds, idsOfOwner, type IdMap } from '../../id-map.ts';
 import { diskProgram } from '../disk-program.ts';
 import type { PoolFiles } from '../pool-files.ts';
 import type { OwnedTree } from './as-root-of.ts';
@@ -10,7 +10,7 @@ export type OwnerTools = Pick<TreeDriverDeps, 'files' | 'idMap'>;
 /** The IDs of a volume that belongs to no single container. Each container sees its files through an idmapped mount. */
 export const sharedIds: IdMap = { base: 0, count: 65_536 };
 
-/** Reads the ID map that `giveTo` has recorded on a volume's directory, possibly on another host. */
+/** Reads the ID map that `setTreeOwner` has recorded on a volume's directory, possibly on another host. */
 export async function readMark(files: PoolFiles, directory: string, signal: AbortSignal): Promise<IdMap> {
   const answer = await files.run('stat', ['--format=%u %g', '--', directory], signal);
   const [base = 0, group = 0] = answer.split(' ').map(Number);
@@ -45,7 +45,7 @@ export function workerOf(own: IdMap, all: IdMap): IdMap {
   return own.base === sharedIds.base ? { base: all.base, count: own.count } : own;
 }
 
-export async function giveTo(
+export async function setTreeOwner(
   files: PoolFiles,
   ids: Partial<IdMap> & Pick<IdMap, 'base'>,
   directory: string,
@@ -54,6 +54,6 @@ export async function giveTo(
   await files.run(diskProgram, ['give', directory, formatOwner(ids)], signal);
 }
 
-export function formatOwner({ base, count = fewestIds }: Partial<IdMap> & Pick<IdMap, 'base'>): string {
+export function formatOwner({ base, count = minIdCount }: Partial<IdMap> & Pick<IdMap, 'base'>): string {
   return `${base}:${groupOfIds({ base, count })}`;
 }

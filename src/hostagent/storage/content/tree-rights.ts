@@ -1,5 +1,5 @@
 import { HostError } from '../../exec/host-error.ts';
-import { fewestIds, maxIds, type IdMap } from '../../id-map.ts';
+import { minIdCount, maxIds, type IdMap } from '../../id-map.ts';
 import type { OwnedTree } from './as-root-of.ts';
 import type { Rights, TreeNeeds } from './tree-needs.ts';
 
@@ -10,10 +10,10 @@ export interface Allowance {
   readonly isPrivileged: boolean;
 }
 
-export const usualAllowance: Allowance = { idCount: fewestIds, isPrivileged: false };
+export const usualAllowance: Allowance = { idCount: minIdCount, isPrivileged: false };
 
 /** The first host ID of a temporary, wide ID map. It is above those of containers and OCI workspaces, so it owns no file. */
-const wideBase = 30_000 * fewestIds;
+const wideBase = 30_000 * minIdCount;
 
 /**
  * Returns the maximum privileges for a volume with these IDs. A shared volume allows all IDs, because containers with
@@ -24,12 +24,12 @@ export function allowanceOf(own: IdMap, isPrivileged: boolean): Allowance {
 }
 
 export function exceedsUsual({ idCount, isPrivileged }: Allowance): boolean {
-  return isPrivileged || idCount > fewestIds;
+  return isPrivileged || idCount > minIdCount;
 }
 
 export function rightsFor({ isPrivileged, highestId }: TreeNeeds): Rights {
   if (isPrivileged) return 'hostRoot';
-  return highestId < fewestIds ? 'usual' : 'wide';
+  return highestId < minIdCount ? 'usual' : 'wide';
 }
 
 /** Adds the privileges needed to read the tree. An unprivileged container's own IDs suffice for any file that it created. */

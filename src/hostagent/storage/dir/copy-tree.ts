@@ -13,7 +13,7 @@ import {
 import { extractTree } from '../content/extract-archive.ts';
 import { archiveTree } from '../content/pack-tree.ts';
 import type { TreeNeeds } from '../content/tree-needs.ts';
-import { giveTo, readOwned, workerOf } from '../content/tree-owners.ts';
+import { setTreeOwner, readOwned, workerOf } from '../content/tree-owners.ts';
 import { allowanceOf, addWritePrivileges, addReadPrivileges, rightsFor } from '../content/tree-rights.ts';
 import type { TreeDriverDeps } from '../content/trees.ts';
 import { diskProgram } from '../disk-program.ts';
@@ -67,7 +67,7 @@ async function precopy(deps: CopyDeps, copy: Copy, signal: AbortSignal): Promise
   const found = await survey(deps, copy, signal);
   if (found.needs.needsArchive) return undefined;
   await files.run(diskProgram, ['project', copy.directory], signal);
-  await giveTo(files, copy.own, copy.directory, signal);
+  await setTreeOwner(files, copy.own, copy.directory, signal);
   await precopyFiles(commands, found, signal);
   return found;
 }
@@ -90,7 +90,7 @@ async function copyAll(
   signal: AbortSignal,
 ): Promise<void> {
   await files.run(diskProgram, ['project', directory], signal);
-  if (replaced === undefined || needs.needsArchive) await giveTo(files, own, directory, signal);
+  if (replaced === undefined || needs.needsArchive) await setTreeOwner(files, own, directory, signal);
   else await files.run(diskProgram, ['reuse', from.directory, replaced, directory], signal, copyMs);
   if (needs.needsArchive) {
     const source = addReadPrivileges(from, rightsFor(needs));

@@ -27,7 +27,7 @@ export async function reportHealth(
   const told = stored.status?.members?.find(({ name }) => name === memberName);
   const health = evaluateHealth(usage, await checkSmart(usage.health?.devices ?? [], signal), told);
   const before = told?.warnings ?? [];
-const now = health.warnings ?? [];
+  const now = health.warnings ?? [];
   for (const { reason, message } of now) {
     if (!before.some((one) => one.message === message))
       events.record(stored, 'Warning', reason, `${memberName}: ${message}`);

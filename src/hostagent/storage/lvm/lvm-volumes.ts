@@ -52,13 +52,13 @@ export async function cloneThick(
   const disk = await createVolume(group, name, bytes);
   const scratch = chooseId();
   const wasActive = existsSync(deviceOf(group, from.id));
-  const regardless = { ...group, signal: new AbortController().signal };
+  const withoutCancellation = { ...group, signal: new AbortController().signal };
   await using undo = new AsyncDisposableStack();
   inUse.add(scratch);
   undo.defer(() => void inUse.delete(scratch));
   await activate(group, from);
   // Errors are ignored, because the volume may have been mounted in the meantime.
-  if (!wasActive) undo.defer(() => deactivate(regardless, from).catch(() => undefined));
+  if (!wasActive) undo.defer(() => deactivate(withoutCancellation, from).catch(() => undefined));
   await change(
     group,
     'lvcreate',
@@ -71,7 +71,7 @@ export async function cloneThick(
     scratchTag,
     pathOf(group, from.id),
   );
-  undo.defer(() => removeVolume(regardless, scratch));
+  undo.defer(() => removeVolume(withoutCancellation, scratch));
   how?.onFixed?.();
   await group.files.run(
     'sh',

@@ -36,7 +36,7 @@ export async function finishZeroing(group: Group, disk: Disk): Promise<void> {
   const dirty = readTag(row?.['lv_tags'], dirtyTag);
   if (dirty === undefined) return;
   const from = Number(dirty);
-const bytes = Number(row?.['lv_size']);
+  const bytes = Number(row?.['lv_size']);
   const to = Math.min(bytes, from + stepBytes);
   await zeroRange(group, disk, from, to);
   const next = to < bytes ? ['--addtag', `${dirtyTag}${to}`] : [];

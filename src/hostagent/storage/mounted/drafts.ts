@@ -3,21 +3,25 @@ import type { Cloning, Disk } from '../block/block-devices.ts';
 import { nameRawDisk } from '../raw/raw-device.ts';
 import { nameDraft, nameSuccessor, subjectOf } from './disk-names.ts';
 import { flush, unmount, unmountForRemoval } from './mounts.ts';
-import { findDisk, directoryOf, look, regardless, type PoolWork, type Turn } from './pool-work.ts';
+import { findDisk, directoryOf, look, withoutCancellation, type PoolWork, type Turn } from './pool-work.ts';
 
 /** Serializes the tasks on a volume or an image, and first finishes any interrupted replacement of its disk. */
-export function inTurn<T>(work: PoolWork, subject: string, task: (turn: Turn) => Promise<T>): Promise<T> {
-  return inTurnAsFound(work, subject, async (turn) =>
+export function withVolumeLock<T>(
+  work: PoolWork,
+  subject: string,
+  task: (turn: Turn) => Promise<T>,
+): Promise<T> {
+  return withVolumeLockOnly(work, subject, async (turn) =>
     task((await succeed(turn, subject)) ? await look(work) : turn),
   );
 }
 
 /**
- * Like `inTurn`, but does not finish an interrupted replacement. Use it to release a volume that another member may
+ * Like `withVolumeLock`, but does not finish an interrupted replacement. Use it to release a volume that another member may
  * own by now. That member may be replacing the volume, and if both finished the replacement, the later one would
  * delete the new disk as the old.
  */
-export function inTurnAsFound<T>(
+export function withVolumeLockOnly<T>(
   work: PoolWork,
   subject: string,
   task: (turn: Turn) => Promise<T>,
@@ -34,22 +38,22 @@ export async function withDraft(
   const draft = nameDraft(turn.pool, subjectOf(name));
   await discard(turn, draft);
   await withRevert(async (revert) => {
-    revert.add(async () => discard(await look(regardless(turn)), draft));
+    revert.add(async () => discard(await look(withoutCancellation(turn)), draft));
     await place(turn, await make(draft), name);
   });
 }
 
 export async function place(turn: Turn, draft: Disk, name: string): Promise<void> {
   const former = findDisk(turn, name);
-const { keepAs } = turn;
+  const { keepAs } = turn;
   await unmount(turn, draft.name, draft);
   await unmount(turn, name);
   if (former !== undefined && keepAs !== undefined && findDisk(turn, keepAs) === undefined) {
     turn.signal.throwIfAborted();
     // The old disk must be kept, so the draft does not become a successor (a pending replacement): after a crash, any step
     // that finds a successor deletes the old disk.
-    await turn.fileSystems.rename(turn.pool, former, keepAs, regardless(turn).signal);
-    return place({ ...(await look(regardless(turn))), keepAs: undefined }, draft, name);
+    await turn.fileSystems.rename(turn.pool, former, keepAs, withoutCancellation(turn).signal);
+    return place({ ...(await look(withoutCancellation(turn))), keepAs: undefined }, draft, name);
   }
   const isTaken = former !== undefined;
   const next = isTaken ? nameSuccessor(name) : name;
@@ -58,7 +62,7 @@ const { keepAs } = turn;
   if (stale !== undefined) await turn.fileSystems.remove(turn.pool, stale, turn.signal);
   turn.signal.throwIfAborted();
   // The rename cannot be cancelled, because the reported result must match the pool's state.
-  await turn.fileSystems.rename(turn.pool, draft, next, regardless(turn).signal);
+  await turn.fileSystems.rename(turn.pool, draft, next, withoutCancellation(turn).signal);
   if (isTaken) await succeed(await look(turn), name);
 }
 

@@ -6,7 +6,7 @@ import { describeReceivingBlocks, describeSendingBlocks } from '../../transfer/s
 import type { Disk } from '../block/block-devices.ts';
 import { copyMs } from '../content/copy-files.ts';
 import { nameImage, nameSnapshot } from '../content/tree-entries.ts';
-import { giveTo, readIds, readMark, sharedIds, workerOf } from '../content/tree-owners.ts';
+import { setTreeOwner, readIds, readMark, sharedIds, workerOf } from '../content/tree-owners.ts';
 import { exceedsUsual, type Allowance } from '../content/tree-rights.ts';
 import { machineDiskFile } from '../content/unpack-disk.ts';
 import { unpackImage } from '../content/unpack-image.ts';
@@ -16,13 +16,13 @@ import { roundRawBytes, findRawDevice } from '../raw/raw-device.ts';
 import { addRawDisk, canHoldRawDisks, exceedsRawLimit, growRawDisk, readRawBytes } from '../raw/raw-disks.ts';
 import { spaceBesideDisk, type DiskSpace } from '../space-for-disk.ts';
 import { nameScratch, nameSuccessor, subjectOf } from './disk-names.ts';
-import { clone, discard, inTurn, withDraft } from './drafts.ts';
+import { clone, discard, withVolumeLock, withDraft } from './drafts.ts';
 import { flushMs, mount } from './mounts.ts';
 import {
   findDisk,
   directoryOf,
   look,
-  regardless,
+  withoutCancellation,
   requireDisk,
   type PoolWork,
   type Turn,
@@ -105,7 +105,7 @@ export async function markOwner(work: PoolWork, disk: Disk, shape: Shape): Promi
     roundIdCount(shape.idCount),
     (await readMark(work.files, directory, work.signal)).count,
   );
-  await giveTo(
+  await setTreeOwner(
     work.files,
     shape.isShared === true ? sharedIds : { ...work.idMap, count },
     directory,
@@ -151,7 +151,7 @@ async function unpack(turn: Turn, name: string, image: VolumeImage | undefined, 
     await copyToRawDisk(turn, directoryOf(turn, scratch), directoryOf(turn, name));
   } catch (error) {
     // If this fails, the scratch disk is removed later as a leftover.
-    await look(regardless(turn))
+    await look(withoutCancellation(turn))
       .then((now) => discard(now, scratch))
       .catch(() => undefined);
     throw error;
@@ -207,7 +207,7 @@ async function findKept(turn: Turn, from: ImageOrigin, shape: Shape): Promise<Di
   // The cache has this image as a raw disk. A volume that needs it as a file is rare, so it is unpacked without the cache.
   if (found?.raw !== undefined) return undefined;
   try {
-    return await inTurn(turn, name, (own) => keep(own, name, from.image, isRaw));
+    return await withVolumeLock(turn, name, (own) => keep(own, name, from.image, isRaw));
   } catch (error) {
     // Another member may have cached the image first.
     const other = findDisk(await look(turn), name);

@@ -1,15 +1,15 @@
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
-import { Turns } from '../../../base/turns.ts';
+import { KeyedMutex } from '../../../base/keyed-mutex.ts';
 import { HostError } from '../../exec/host-error.ts';
 import type { ReportProgress } from '../../jobs.ts';
 import { nameSnapshot } from '../content/tree-entries.ts';
-import { giveTo } from '../content/tree-owners.ts';
+import { setTreeOwner } from '../content/tree-owners.ts';
 import { type PoolRef, type StorageDriver, type StorageStep, noWriters } from '../driver.ts';
 import { withRawDisks } from '../raw/pair-disks.ts';
 import { exposeRawDevice } from '../raw/raw-device.ts';
-import { inTurn, inTurnAsFound } from './drafts.ts';
+import { withVolumeLock, withVolumeLockOnly } from './drafts.ts';
 import { closePool, deletePool, observePool, removeLeftovers } from './pool-steps.ts';
 import { directoryOf, look, requireDisk, type MountedTools, type PoolWork, type Turn } from './pool-work.ts';
 import { receiveDisk } from './receive-disk.ts';
@@ -31,7 +31,7 @@ export function createMountedDriver({ name, defaultSource, ...given }: MountedDr
   const known: Pick<PoolWork, 'attached' | 'readers' | 'turns'> = {
     attached: new Map(),
     readers: new Map(),
-    turns: new Turns(),
+    turns: new KeyedMutex(),
   };
   const begin = (pool: PoolRef, signal: AbortSignal, report: ReportProgress = () => undefined): PoolWork => ({
     ...tools,
@@ -46,11 +46,11 @@ export function createMountedDriver({ name, defaultSource, ...given }: MountedDr
     observe: (pool, signal, freshness) => observePool(begin(pool, signal), freshness),
     measure: (pool, signal) => tools.fileSystems.measure(pool, signal),
     measureVolume: (pool, volume, signal) =>
-      inTurnAsFound(begin(pool, signal), volume, (turn) => measureVolume(turn, volume)),
+      withVolumeLockOnly(begin(pool, signal), volume, (turn) => measureVolume(turn, volume)),
     apply: (pool, step, signal, report) => applyStep(begin(pool, signal, report), step),
     send: (pool, sending, signal) => sendDisk(begin(pool, signal), sending),
     receive: (pool, reception, signal, report) =>
-      inTurn(begin(pool, signal, report), reception.volume, (turn) => receiveDisk(turn, reception)),
+      withVolumeLock(begin(pool, signal, report), reception.volume, (turn) => receiveDisk(turn, reception)),
     async pack(pool, snapshot, signal, packing) {
       const work = await look(begin(pool, signal));
       requireDisk(work, nameSnapshot(snapshot));
@@ -61,12 +61,12 @@ export function createMountedDriver({ name, defaultSource, ...given }: MountedDr
     dropBaseline: async (pool, volume, baseline, signal) =>
       findTracker(await look(begin(pool, signal)), volume)?.drop?.(baseline),
     join: (pool, volume, signal) =>
-      inTurnAsFound(begin(pool, signal), volume, (turn) => joinVolume(turn, volume)),
+      withVolumeLockOnly(begin(pool, signal), volume, (turn) => joinVolume(turn, volume)),
     async ensureSpace(pool, volume, wanted, signal) {
       const work = begin(pool, signal);
       const capacity = JSON.stringify(wanted);
       if (known.attached.get(directoryOf(work, volume))?.capacity === capacity) return;
-      await inTurn(work, volume, async (turn) =>
+      await withVolumeLock(work, volume, async (turn) =>
         known.attached.set(await ensureSpace(turn, volume, wanted), { capacity }),
       );
     },
@@ -111,7 +111,7 @@ async function joinVolume(turn: Turn, volume: string): Promise<string> {
   const directory = directoryOf(turn, volume);
   // The mount point records that the disk may be mapped, and its owner is the user that QEMU runs as.
   await mkdir(directory, { recursive: true, mode: 0o711 });
-  await giveTo(files, await ids.take(volume), directory, signal);
+  await setTreeOwner(files, await ids.take(volume), directory, signal);
   await exposeRawDevice(directory, await fileSystems.join(pool, raw, signal));
   return join(directory, 'rootfs');
 }

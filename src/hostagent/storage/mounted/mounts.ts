@@ -4,7 +4,7 @@ import { ignoreCodes } from '../../../base/system-code-of.ts';
 import { HostError, isHostError } from '../../exec/host-error.ts';
 import { listDirectory } from '../../exec/list-directory.ts';
 import type { Disk } from '../block/block-devices.ts';
-import { giveTo, readMark, sharedIds } from '../content/tree-owners.ts';
+import { setTreeOwner, readMark, sharedIds } from '../content/tree-owners.ts';
 import { findRawDevice, hideRawDevice, isRawDisk, withholdRawDevice } from '../raw/raw-device.ts';
 import { mapRawDisk, requireComplete, requireRawIdle, unmapRawDisk } from '../raw/raw-disks.ts';
 import { readMounts } from '../../../base/read-mounts.ts';
@@ -62,7 +62,7 @@ export async function mountAsOwn(
     requireComplete(work, disk),
   ]);
   const own = base === sharedIds.base ? sharedIds : await ids.take(subjectOf(disk.name), count);
-  if (own.base !== base) await giveTo(files, own, directory, signal);
+  if (own.base !== base) await setTreeOwner(files, own, directory, signal);
   return directory;
 }
 

@@ -5,7 +5,7 @@ import { describeEntries, draftPrefix, imagePrefix } from '../content/tree-entri
 import type { Freshness, PoolObservation } from '../driver.ts';
 import { ownerOfRawDisk } from '../raw/raw-device.ts';
 import { nameDraft, nameScratch, nameSuccessor, subjectOf } from './disk-names.ts';
-import { discard, inTurnAsFound } from './drafts.ts';
+import { discard, withVolumeLockOnly } from './drafts.ts';
 import { listHeld, listMounted, removeDirectory, unmount } from './mounts.ts';
 import { directoryOf, type PoolWork, type Turn } from './pool-work.ts';
 
@@ -46,7 +46,7 @@ export async function removeLeftovers(work: PoolWork): Promise<void> {
   const { mark, disks } = await fileSystems.list(pool, signal);
   if (mark !== pool.uid) return;
   for (const subject of await findUntidy({ ...work, disks })) {
-    await inTurnAsFound(work, subject, async (turn) => {
+    await withVolumeLockOnly(work, subject, async (turn) => {
       for (const name of await listUnread(turn)) if (subjectOf(name) === subject) await unmount(turn, name);
       await discard(turn, nameDraft(pool, subject));
       await discard(turn, nameScratch(pool, subject));

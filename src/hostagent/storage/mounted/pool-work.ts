@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import type { Turns } from '../../../base/turns.ts';
+import type { KeyedMutex } from '../../../base/keyed-mutex.ts';
 import { HostError } from '../../exec/host-error.ts';
 import type { ReportProgress } from '../../jobs.ts';
 import type { Disk } from '../block/block-devices.ts';
@@ -21,7 +21,7 @@ export interface PoolWork extends MountedTools {
   readonly report: ReportProgress;
   /** See `Cloning.onFixed`. */
   readonly onFixed?: () => void;
-  readonly turns: Turns;
+  readonly turns: KeyedMutex;
   /** The name that a replaced volume gets, instead of being deleted. */
   readonly keepAs?: string | undefined;
   /** The volumes that are attached and have this host's IDs, each with the capacity that was last ensured. */
@@ -42,7 +42,7 @@ export function directoryOf({ directory, pool }: PoolWork, name = ''): string {
 }
 
 /** Replaces the signal, for work that must finish even if the call was cancelled. */
-export function regardless<Work extends PoolWork>(work: Work): Work {
+export function withoutCancellation<Work extends PoolWork>(work: Work): Work {
   return { ...work, signal: AbortSignal.timeout(tidyMs) };
 }
 

@@ -16,7 +16,7 @@ import { withProgress } from '../../transfer/transfer-progress.ts';
 import type { ForeignOrigin, Reception, VolumeSource } from '../../transfer/volume-transfer.ts';
 import type { Disk } from '../block/block-devices.ts';
 import { nameSnapshot, parseSnapshot } from '../content/tree-entries.ts';
-import { giveTo, sharedIds, workerOf } from '../content/tree-owners.ts';
+import { setTreeOwner, sharedIds, workerOf } from '../content/tree-owners.ts';
 import { machineDiskFile } from '../content/unpack-disk.ts';
 import { nameRawDisk, roundRawBytes } from '../raw/raw-device.ts';
 import {
@@ -90,7 +90,7 @@ async function receivePart(turn: Turn, reception: Reception, snapshot: string | 
   const earlier = [name, ...bases].map(findAlike).find((one) => one !== undefined);
   const disk = begun ?? (await begin(turn, name, earlier, create));
   const directory = await mount(turn, disk);
-  await giveTo(files, sharedIds, directory, signal);
+  await setTreeOwner(files, sharedIds, directory, signal);
   const pass = {
     draft: { directory, owner: 0, storedAs: 0, ids: workerOf(sharedIds, idMap) },
     source: withProgress(turn, reception.source, turn.report),
@@ -155,7 +155,7 @@ export async function receiveForeignDisk(
     if (fileSystems.capacity.kind === 'quotas')
       await fileSystems.capacity.limit(pool, disk, from.sizeBytes, signal);
     const directory = await mount(turn, disk);
-    await giveTo(files, sharedIds, directory, signal);
+    await setTreeOwner(files, sharedIds, directory, signal);
     const tree = { directory, owner: 0, storedAs: 0, ids: workerOf(sharedIds, idMap) };
     const target = {
       draft: tree,

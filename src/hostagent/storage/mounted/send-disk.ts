@@ -22,9 +22,9 @@ import type { Packing, Sending, SnapshotRef } from '../driver.ts';
 import { findRawDevice, ownerOfRawDisk } from '../raw/raw-device.ts';
 import { subjectOf } from './disk-names.ts';
 import { formatWithRawDisk, type StreamCall } from './disk-streams.ts';
-import { discard, inTurn, inTurnAsFound } from './drafts.ts';
+import { discard, withVolumeLock, withVolumeLockOnly } from './drafts.ts';
 import { flush, listMounted, mountAsOwn, unmount } from './mounts.ts';
-import { directoryOf, regardless, requireDisk, type PoolWork, type Turn } from './pool-work.ts';
+import { directoryOf, withoutCancellation, requireDisk, type PoolWork, type Turn } from './pool-work.ts';
 import { readShape } from './sizes.ts';
 
 /** Sends the volume as files, which every driver can receive, or as the backend's native stream. */
@@ -69,7 +69,7 @@ function describeStream(work: PoolWork, name: string, call: StreamCall): Promise
   const { streams } = fileSystems;
   if (streams === undefined)
     throw new HostError('NotSupported', `sending ${name}: pool ${pool.name} does not support streams`);
-  return inTurn(work, subjectOf(name), async (turn) => {
+  return withVolumeLock(work, subjectOf(name), async (turn) => {
     await flush(turn, name);
     const disk = requireDisk(turn, name);
     const sent = call.isRaw === true ? disk.raw : disk;
@@ -81,7 +81,7 @@ function describeStream(work: PoolWork, name: string, call: StreamCall): Promise
 async function dropSent(work: PoolWork, volume: string, tag: string): Promise<void> {
   if (work.fileSystems.streams === undefined) return;
   // Not cancellable: the receiver waits only briefly for this cleanup, and a skipped one would waste space for a day.
-  await inTurn(regardless(work), volume, async (turn) => {
+  await withVolumeLock(withoutCancellation(work), volume, async (turn) => {
     for (const { name } of turn.disks)
       if ((ownerOfRawDisk(name) ?? name).startsWith(nameSent(volume, tag))) await discard(turn, name);
   });
@@ -124,11 +124,11 @@ export function borrow(
     if (others > 0) readers.set(directory, others);
     else readers.delete(directory);
     // Errors are ignored, because the read is complete. A remaining mount is removed as a leftover, or with its volume.
-    await inTurnAsFound(regardless(work), subjectOf(name), async (turn) => {
+    await withVolumeLockOnly(withoutCancellation(work), subjectOf(name), async (turn) => {
       if (!readers.has(directory) && !attached.has(directory)) await unmount(turn, name);
     }).catch(() => undefined);
   }
-  return inTurn(work, subjectOf(name), async (turn) => {
+  return withVolumeLock(work, subjectOf(name), async (turn) => {
     const isInUse =
       name === subjectOf(name) && !readers.has(directory) && (await listMounted(turn)).has(name);
     await mountAsOwn(turn, requireDisk(turn, name));

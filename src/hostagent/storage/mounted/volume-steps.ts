@@ -7,7 +7,7 @@ import type { StorageStep, VolumeOrigin } from '../driver.ts';
 import { nameRawDisk, ownerOfRawDisk } from '../raw/raw-device.ts';
 import { growRawDisk } from '../raw/raw-disks.ts';
 import { subjectOf } from './disk-names.ts';
-import { clone, discard, inTurn, inTurnAsFound, placeClone, withDraft } from './drafts.ts';
+import { clone, discard, withVolumeLock, withVolumeLockOnly, placeClone, withDraft } from './drafts.ts';
 import { fillDisk } from './fill-disk.ts';
 import { attach, listHeld, mountAsOwn, unmount, flush } from './mounts.ts';
 import { findDisk, requireDisk, type PoolWork, type Turn } from './pool-work.ts';
@@ -26,7 +26,7 @@ export function applyVolumeStep(work: PoolWork, step: VolumeStep): Promise<void>
   )
     return Promise.resolve();
   const subject = subjectOfStep(step);
-  const take = step.action === 'detachVolume' ? inTurnAsFound : inTurn;
+  const take = step.action === 'detachVolume' ? withVolumeLockOnly : withVolumeLock;
   const keepAs = 'keepAs' in step ? step.keepAs : undefined;
   return take({ ...work, keepAs }, subject, (turn) => apply(turn, subject, step));
 }

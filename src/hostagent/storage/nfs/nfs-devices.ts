@@ -3,7 +3,7 @@ import { rm } from 'node:fs/promises';
 import { HostError, isHostError } from '../../exec/host-error.ts';
 import { tagReceiver } from '../../transfer/volume-transfer.ts';
 import type { BlockDevices, Disk, DiskListing, PoolStep, Cloning } from '../block/block-devices.ts';
-import { doomedPrefix, draftPrefix } from '../content/tree-entries.ts';
+import { pendingRemovalPrefix, draftPrefix } from '../content/tree-entries.ts';
 import { unshared } from '../disk-usage.ts';
 import type { PoolRef } from '../driver.ts';
 import { nameSuccessor, subjectOf } from '../mounted/disk-names.ts';
@@ -169,9 +169,9 @@ function describeDisk(name: string): Disk {
 }
 
 function doomedPrefixOf({ member = '' }: PoolRef): string {
-  return `${doomedPrefix}${tagReceiver(member)}-`;
+  return `${pendingRemovalPrefix}${tagReceiver(member)}-`;
 }
 
 function isDoomed(name: string): boolean {
-  return name.startsWith(doomedPrefix);
+  return name.startsWith(pendingRemovalPrefix);
 }

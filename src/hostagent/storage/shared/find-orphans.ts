@@ -1,6 +1,6 @@
 import type { MemberStatusStray } from '../../../api/generated/member.ts';
 import { instances, members, storageVolumes } from '../../../api/generated/resources.ts';
-import { isUnheard } from '../../../api/healing/is-unheard.ts';
+import { isMemberOffline } from '../../../api/healing/is-member-offline.ts';
 import { uidOf, type AgentTools } from '../../agent-tools.ts';
 import {
   hostNameOf,
@@ -55,7 +55,7 @@ export async function isUnusedByOtherMembers(
     const { strays = [] } = member.status ?? {};
     return (
       member.metadata.name === memberName ||
-      (!isUnheard(member) && strays.length < maxStrays && !strays.some(mayUse))
+      (!isMemberOffline(member) && strays.length < maxStrays && !strays.some(mayUse))
     );
   });
 }

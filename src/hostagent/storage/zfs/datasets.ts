@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import { isSent } from '../../transfer/transfer-entries.ts';
-import { ask, hasSaid, topOf, type ZfsWork } from './zfs-tools.ts';
+import { ask, matchesStderr, topOf, type ZfsWork } from './zfs-tools.ts';
 
 /** A ZFS file system or snapshot. */
 export interface Dataset {
@@ -24,7 +24,7 @@ export const markProperty = 'muster:pool';
 // The name is a property, because a path is too short for the longest names, and cannot change while a container mounts it.
 export const nameProperty = 'muster:name';
 /** The name that a removed disk has until ZFS has destroyed its dataset. */
-export const doomedName = '.old';
+export const pendingRemovalName = '.old';
 
 /** The prefixes of Muster's own ZFS snapshots: origins of clones, and received snapshots. */
 export const snapshotKinds = { origin: '@muster-for-', received: '@muster-in-' } as const;
@@ -48,7 +48,7 @@ export async function listDatasets(work: ZfsWork): Promise<DatasetListing> {
     top,
   ];
   const text = await ask(work, 'zfs', args, listMs).catch((error: unknown) => {
-    if (hasSaid(error, /dataset does not exist/)) return '';
+    if (matchesStderr(error, /dataset does not exist/)) return '';
     throw error;
   });
   const rows = text

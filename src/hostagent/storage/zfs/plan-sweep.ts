@@ -1,7 +1,7 @@
 import { isAbandoned } from '../../transfer/transfer-entries.ts';
 import { subjectOf } from '../mounted/disk-names.ts';
 import {
-  doomedName,
+  pendingRemovalName,
   fileSystemOf,
   isSnapshot,
   nameProperty,
@@ -21,10 +21,10 @@ export function planSweep(datasets: readonly Dataset[], nowMs: number): readonly
   const newest = new Map(datasets.filter(isTransferred).map((one) => [kindOf(one), one]));
   return datasets.flatMap((dataset): readonly DatasetChange[] => {
     const { disk, path } = dataset;
-    if (disk === doomedName) return isSnapshot(dataset) ? [] : planRemoval(datasets, clones, path);
+    if (disk === pendingRemovalName) return isSnapshot(dataset) ? [] : planRemoval(datasets, clones, path);
     if (disk === undefined || clones.has(path)) return [];
     if (!isSnapshot(dataset))
-      return isAbandoned(disk, nowMs) ? [['set', `${nameProperty}=${doomedName}`, path]] : [];
+      return isAbandoned(disk, nowMs) ? [['set', `${nameProperty}=${pendingRemovalName}`, path]] : [];
     // Keep the newest transferred snapshot as the next stream's base, except on a volume, where it would retain deleted data.
     const isBase = disk !== subjectOf(disk) && newest.get(kindOf(dataset)) === dataset;
     const isSpent = (path.includes(snapshotKinds.origin) || isReceived(dataset)) && !isBase;
@@ -46,5 +46,5 @@ function planRemoval(
   // Never recursive, so that ZFS refuses if the listing has missed a dataset below it.
   if (heir === undefined) return [['destroy', snapshots.length === 0 ? path : `${path}@%`]];
   // A clone that is itself being removed goes first, because two such datasets would pass their snapshots back and forth.
-  return heir.disk === undefined || heir.disk === doomedName ? [] : [['promote', heir.path]];
+  return heir.disk === undefined || heir.disk === pendingRemovalName ? [] : [['promote', heir.path]];
 }

@@ -13,7 +13,7 @@ export function predictChange(datasets: readonly Dataset[], args: DatasetChange)
   const valueOf = (property: string): string | undefined =>
     args.find((arg) => arg.startsWith(`${property}=`))?.slice(property.length + 1);
   const disk = valueOf(nameProperty);
-const quota = valueOf('refquota');
+  const quota = valueOf('refquota');
   const isAffected = (one: Dataset): boolean => one.path === path || one.path.startsWith(`${path}@`);
   switch (verb) {
     case 'create':

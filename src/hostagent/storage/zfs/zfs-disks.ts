@@ -2,7 +2,7 @@ import { basename } from 'node:path';
 import { humanizeBytes } from '../../../api/formats/quantity.ts';
 import type { Clock } from '../../../base/clock.ts';
 import { sha256Hex } from '../../../base/sha256-hex.ts';
-import type { Turns } from '../../../base/turns.ts';
+import type { KeyedMutex } from '../../../base/keyed-mutex.ts';
 import { HostError, isHostError } from '../../exec/host-error.ts';
 import type { Cloning, Disk, DiskListing } from '../block/block-devices.ts';
 import type { RecentListings } from '../block/recent-listings.ts';
@@ -10,7 +10,7 @@ import type { Freshness } from '../driver.ts';
 import { nameSuccessor } from '../mounted/disk-names.ts';
 import { isRawDisk } from '../raw/raw-device.ts';
 import {
-  doomedName,
+  pendingRemovalName,
   drawId,
   isSnapshot,
   listDatasets,
@@ -21,12 +21,12 @@ import {
 } from './datasets.ts';
 import { planSweep } from './plan-sweep.ts';
 import { predictChange, type DatasetChange } from './predict-change.ts';
-import { change, hasSaid, runScript, topOf, zpoolOf, type ZfsWork } from './zfs-tools.ts';
+import { change, matchesStderr, runScript, topOf, zpoolOf, type ZfsWork } from './zfs-tools.ts';
 
 export interface DiskWork extends ZfsWork {
   readonly clock: Clock;
   /** Serializes access to each pool's snapshots, because a sweep moves them and removes those without a clone. */
-  readonly turns: Turns;
+  readonly turns: KeyedMutex;
   readonly listings: RecentListings<DatasetListing>;
 }
 
@@ -59,7 +59,7 @@ export async function listDisks(work: DiskWork, freshness: Freshness = 'current'
   const disks = datasets
     .filter((one) => !isSnapshot(one))
     .flatMap(({ disk, path }) =>
-      disk === undefined || disk === doomedName ? [] : [{ name: disk, id: path }],
+      disk === undefined || disk === pendingRemovalName ? [] : [{ name: disk, id: path }],
     );
   return { ...marked, disks, hasLeftovers: planSweep(datasets, work.clock.now()).length > 0 };
 }
@@ -136,7 +136,7 @@ export async function removeDisk(work: DiskWork, disk: Disk): Promise<void> {
   const { datasets, mark } = await sweep(work, disk);
   // If the pool has disappeared meanwhile, the rename reports the error.
   if (mark !== work.pool.uid || datasets.some(({ path }) => path === disk.id))
-    await renameDisk(work, disk, doomedName);
+    await renameDisk(work, disk, pendingRemovalName);
 }
 
 /**
@@ -152,7 +152,7 @@ export function sweep(work: DiskWork, removed?: Disk): Promise<DatasetListing> {
       const datasets =
         removed === undefined
           ? listing.datasets
-          : predictChange(listing.datasets, naming(removed, doomedName));
+          : predictChange(listing.datasets, naming(removed, pendingRemovalName));
       const next = planSweep(datasets, work.clock.now()).find((args) => !refused.has(args.join(' ')));
       if (listing.mark !== work.pool.uid || next === undefined) return listing;
       await changeDataset(work, ...next).catch((error: unknown) => {
@@ -176,7 +176,7 @@ export async function limitDisk(work: DiskWork, { id }: Disk, sizeBytes: number 
   if (sizeBytes === undefined && !datasets.some(({ path, hasQuota }) => path === id && hasQuota === true))
     return;
   await changeDataset(work, 'set', `refquota=${sizeBytes ?? 'none'}`, id).catch((error: unknown) => {
-    if (sizeBytes === undefined || !hasSaid(error, /less than current used/)) throw error;
+    if (sizeBytes === undefined || !matchesStderr(error, /less than current used/)) throw error;
     throw new HostError(
       'NoSpace',
       `limiting a volume to ${humanizeBytes(sizeBytes)}: it contains more than that; delete files first`,

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { parseBytes } from '../../../api/formats/quantity.ts';
-import { Turns } from '../../../base/turns.ts';
+import { KeyedMutex } from '../../../base/keyed-mutex.ts';
 import { isHostError, HostError } from '../../exec/host-error.ts';
 import type { BlockDevices, Disk } from '../block/block-devices.ts';
 import { createBlockDriver } from '../block/block-driver.ts';
@@ -45,7 +45,12 @@ export function createZfsDriver(deps: ZfsDriverDeps): StorageDriver {
     defaultSource: (own: string, name: string) => join(own, `${name}.img`),
   } as const;
   const { clock, files } = deps;
-  const shared = { clock, files, turns: new Turns(), listings: new RecentListings<DatasetListing>(clock) };
+  const shared = {
+    clock,
+    files,
+    turns: new KeyedMutex(),
+    listings: new RecentListings<DatasetListing>(clock),
+  };
   const on: BeginWork = (pool, signal) => ({ ...shared, pool, signal });
   const datasets = createMountedDriver({ ...deps, ...named, fileSystems: createDatasets(deps, on) });
   const zvols = createBlockDriver({ ...deps, ...named, devices: createZvols(deps, on) });

@@ -7,7 +7,7 @@ import {
   ask,
   change,
   changeMs,
-  hasSaid,
+  matchesStderr,
   isTakenOver,
   needs,
   runScript,
@@ -105,7 +105,7 @@ export async function openPool(work: ZfsWork): Promise<void> {
   if (isInFile(pool) && (await files.list(pool.source, signal)).length === 0) return;
   const search = ['import', ...(isInFile(pool) ? ['-d', pool.source] : [])];
   const offered = await ask(work, 'zpool', search, changeMs).catch((error: unknown) => {
-    if (hasSaid(error, /no pools available/)) return '';
+    if (matchesStderr(error, /no pools available/)) return '';
     throw error;
   });
   const id = findImportable(offered, commentOf(pool));
@@ -186,8 +186,8 @@ function parseStatus(zpool: string, text: string): PoolHealth {
   const leaves = [...text.matchAll(/^\t +(\/\S+) +[A-Z]+ +(\d+ +\d+ +\d+)/gm)].map(
     ([, path = '', counts = '']) => ({ path, hasErrors: /[1-9]/.test(counts) }),
   );
-  const state = (field('state')) ?? 'in an unknown state';
-const scrub = field('scan');
+  const state = field('state') ?? 'in an unknown state';
+  const scrub = field('scan');
   const faults = [
     ...(state === 'ONLINE' ? [] : [`zpool ${zpool} is ${state}`]),
     ...(/data errors,|Permanent errors/.test(field('errors') ?? '') ? [`zpool ${zpool} has lost data`] : []),

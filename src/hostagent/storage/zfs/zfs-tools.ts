@@ -39,16 +39,17 @@ export async function ask(
   try {
     const run = (): Promise<string> => files.run(program, args, signal, timeoutMs);
     return await run().catch(async (error: unknown) => {
-      if (!hasSaid(error, noModule) || (await files.loadModule('zfs', signal)) === 'missing') throw error;
+      if (!matchesStderr(error, noModule) || (await files.loadModule('zfs', signal)) === 'missing')
+        throw error;
       return run();
     });
   } catch (cause) {
-    if (isHostError(cause, 'NotFound') || hasSaid(cause, noModule))
+    if (isHostError(cause, 'NotFound') || matchesStderr(cause, noModule))
       throw new HostError(
         'NotSupported',
         `using pool ${pool.name}: this member has no ZFS module for its running kernel; ${needs}`,
       );
-    if (hasSaid(cause, /out of space/))
+    if (matchesStderr(cause, /out of space/))
       throw new HostError('NoSpace', `changing pool ${pool.name}`, { cause });
     throw cause;
   }
@@ -67,6 +68,6 @@ export function runScript(
 }
 
 /** Matches the error output, because the ZFS tools exit with 1 for every error. */
-export function hasSaid(error: unknown, words: RegExp): boolean {
+export function matchesStderr(error: unknown, words: RegExp): boolean {
   return isHostError(error) && words.test(error.failed?.stderrTail ?? '');
 }

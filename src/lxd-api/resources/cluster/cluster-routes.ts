@@ -74,8 +74,8 @@ async function showCluster(call: Call): Promise<Reply> {
 /** A remote client pins the new certificate, so it would be locked out if the members did not serve that at its address. */
 async function updateCertificate(call: Call): Promise<Reply> {
   const body = await call.readBody();
-  const certPem = (body.text('cluster_certificate')) ?? '';
-const keyPem = (body.text('cluster_certificate_key')) ?? '';
+  const certPem = body.text('cluster_certificate') ?? '';
+  const keyPem = body.text('cluster_certificate_key') ?? '';
   body.finish();
   const chain = readCertificateChain(certPem, keyPem, call.clock.now());
   if ('problem' in chain) throw new LxdError(400, `Invalid certificate: ${chain.problem}`);

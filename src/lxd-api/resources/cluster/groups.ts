@@ -32,7 +32,7 @@ export const groupRoutes: readonly Route[] = [
     async handle(call) {
       const body = await call.readBody();
       const name = body.text('name');
-const description = body.text('description');
+      const description = body.text('description');
       const names = body.texts('members') ?? [];
       body.finish();
       return createGroup(call, checkName('cluster group', name), description, names);
@@ -45,7 +45,7 @@ const description = body.text('description');
   },
   ...updateRoutes(path, async (call, merge) => {
     const group = await getGroup(call);
-const all = await listObjects(call, members);
+    const all = await listObjects(call, members);
     const body = merge(viewGroup(group, all));
     const changes = planMembers(all, group.metadata.name, body.texts('members') ?? []);
     await changeObject(call, clusterGroups, group, (stored) => ({

@@ -27,7 +27,7 @@ export async function changeAddresses(
       `In a cluster of several members, change ${memberAddressKey} with "muster cluster set MEMBER"`,
     );
   const former = read(before[clientAddressKey]);
-const wanted = read(after[clientAddressKey]);
+  const wanted = read(after[clientAddressKey]);
   const isServed = wanted === undefined || /^(0\.0\.0\.0|\[::\]):/.test(wanted);
   const { clientAddresses: stored = [] } = member.spec;
   const listed =

@@ -81,7 +81,7 @@ async function updateMember(call: Call, merge: Merge): Promise<void> {
     const view = viewMember(stored);
     const body = merge(view);
     const roles = body.texts('roles') ?? [];
-const groups = body.texts('groups') ?? [];
+    const groups = body.texts('groups') ?? [];
     const added = roles.find((role) => isDatabaseRole(role) && !view.roles.includes(role));
     if (added !== undefined) throw new LxdError(400, `The "${added}" role cannot be added at this time`);
     if (groups.length === 0) throw new LxdError(400, 'Cluster members need to belong to at least one group');
@@ -103,7 +103,7 @@ const groups = body.texts('groups') ?? [];
 async function renameMember(call: Call): Promise<Reply> {
   const name = (await call.readBody()).text('server_name') ?? '';
   const member = await getMember(call);
-const problem = findNameProblem(name);
+  const problem = findNameProblem(name);
   if (problem !== undefined) throw new LxdError(400, problem);
   await requireFreeName(call, members, name, `A cluster member already exists with name "${name}"`);
   if (!isTrue(member.status, 'Online'))
@@ -167,7 +167,7 @@ async function requireEmpty(call: Call, name: string): Promise<void> {
 async function changeState(call: Call): Promise<Reply> {
   const body = await call.readBody();
   const action = body.text('action');
-const mode = body.text('mode');
+  const mode = body.text('mode');
   body.finish();
   if (action !== 'evacuate' && action !== 'restore')
     throw new LxdError(400, `Unknown action "${action ?? ''}"`);

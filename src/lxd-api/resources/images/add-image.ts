@@ -129,7 +129,7 @@ function readCompression(body: Body): Compression {
 
 async function publish(call: Call, name: string, details: Details, compression: Compression): Promise<Reply> {
   const word = parseSnapshotWord(name);
-const namespace = readProjectName(call.query);
+  const namespace = readProjectName(call.query);
   const instance = await getObject({ ...call, namespace }, instances, word?.instance ?? name, 'Instance');
   return call.startOperation({
     description,

@@ -40,7 +40,7 @@ export const imageRoutes: readonly Route[] = [
     const body = merge(viewImage(entry));
     refuseUnsupported(body);
     const properties = body.values('properties') ?? {};
-const expiresAt = readExpiry(body);
+    const expiresAt = readExpiry(body);
     for (const image of entry.images) {
       const isOwn = isDeepStrictEqual(properties, ownProperties(image));
       // As in LXD, the flag has no effect on an image that has no server.
@@ -128,7 +128,7 @@ async function listImages(call: Call): Promise<Reply> {
 /** Lets another server download this image from this member, as the caller. The secret begins with its operation's ID. */
 async function createSecret(call: Call): Promise<Reply> {
   const { fingerprint } = await getEntry(call);
-const own = randomBytes(32).toString('hex');
+  const own = randomBytes(32).toString('hex');
   const reply = call.startOperation({
     description: 'Image download token',
     mayCancel: true,

@@ -45,8 +45,8 @@ export function isOfLxdServer(source: Body): boolean {
 
 /** Downloads an image from another server of LXD's API. Only an administrator may make a member connect to an address. */
 export async function pullImage(call: Call, source: Body, cached?: true): Promise<Image> {
-  const server = (source.text('server')) ?? '';
-const pinned = parseCertificate(source.text('certificate') ?? '');
+  const server = source.text('server') ?? '';
+  const pinned = parseCertificate(source.text('certificate') ?? '');
   if (!call.caller.groups.includes(mastersGroup) || !server.startsWith('https://') || pinned === undefined)
     throw new LxdError(
       403,

@@ -33,9 +33,9 @@ export async function createVolume(call: Call): Promise<Reply> {
   if (call.request.headers['content-type'] === 'application/octet-stream') return importVolume(call);
   const body = await call.readBody();
   const pool = call.param('pool');
-const name = checkName('volume', body.text('name'));
+  const name = checkName('volume', body.text('name'));
   const config = body.values('config') ?? {};
-const source = body.object('source');
+  const source = body.object('source');
   const contentType = body.text('content_type') as StorageVolume['spec']['contentType']; // the API refuses other values
   const spec = { pool, description: body.text('description'), contentType };
   if ((body.text('type') ?? 'custom') !== 'custom')
@@ -78,7 +78,7 @@ function requireUsable({ server, target = server.memberName }: Call, pool: strin
 
 async function importVolume(call: Call): Promise<Reply> {
   const pool = call.param('pool');
-const given = readHeader(call, 'name');
+  const given = readHeader(call, 'name');
   if (readHeader(call, 'type') !== undefined) throw notSupported('Importing an ISO image');
   const name = given === undefined ? '-' : checkName('volume', given);
   await requirePool(call, pool);
@@ -123,7 +123,7 @@ async function copyVolume(call: Call, source: Body, wanted: StorageVolume): Prom
     (await listSnapshots(from, original)).length === 0;
   const { pool, size = original.spec.size, description, snapshots, config } = wanted.spec;
   const copy = wanted.metadata.name;
-const member = call.target;
+  const member = call.target;
   return call.startOperation({
     description: 'Copying storage volume',
     resources: { storage_volumes: [locateVolume(wanted)] },
@@ -161,7 +161,7 @@ export async function moveVolume(call: Call): Promise<Reply> {
   const body = await call.readBody();
   const volume = await getVolume(call);
   const name = checkName('volume', body.text('name'));
-const pool = toObjectName(body.text('pool') ?? volume.spec.pool);
+  const pool = toObjectName(body.text('pool') ?? volume.spec.pool);
   const targetNamespace = checkName('project', body.text('project') ?? call.namespace);
   body.finish(['volume_only']);
   await requirePool(call, pool);

@@ -105,7 +105,7 @@ export const volumeRoutes: RouteGroup = {
       path: snapshotPath,
       async handle(call) {
         const body = await call.readBody();
-const [volume, snapshot] = await getBoth(call);
+        const [volume, snapshot] = await getBoth(call);
         const name = body.text('name');
         body.finish();
         return renameSnapshot(call, snapshot, name, { storage_volumes: [locateVolume(volume)] });
@@ -152,7 +152,7 @@ async function getBoth(call: Call) {
 /** As in LXD, the list has the snapshots of volumes, and the root disks of instances. */
 async function listVolumes(given: Call): Promise<Reply> {
   const call = widenToAllProjects(given);
-const pool = given.param('pool');
+  const pool = given.param('pool');
   // A project that shares volumes still has its own root disks.
   const own = widenToAllProjects({ ...given, namespace: readProjectName(given.query) });
   await requirePool(call, pool);
@@ -170,7 +170,7 @@ const pool = given.param('pool');
   );
   const roots = all.flatMap(({ metadata: { name, namespace: project }, spec, status }) => {
     const path = pathOf(['instances', name], project);
-const type = instanceType(spec);
+    const type = instanceType(spec);
     const view = {
       name,
       type,
@@ -232,7 +232,7 @@ async function deleteVolume(call: Call): Promise<Reply> {
 
 async function createSnapshot(call: Call): Promise<Reply> {
   const body = await call.readBody();
-const volume = await getVolume(call);
+  const volume = await getVolume(call);
   const problem = explainNotCreated(volume);
   if (problem !== undefined) throw new LxdError(400, problem);
   const short = checkName('snapshot', body.text('name') ?? chooseName(await listSnapshots(call, volume)));

@@ -104,8 +104,8 @@ describe('api/trace/trace-packet', () => {
     }),
   ];
   const db = cast.db.ipv4;
-const cache = cast.cache.ipv4;
-const vip = '203.0.113.1';
+  const cache = cast.cache.ipv4;
+  const vip = '203.0.113.1';
   const cases: readonly (readonly [string, Setting, Player | 'outside', string, RegExp])[] = [
     ['stays on a member', {}, 'web', db, /bridges it within n1\nshop\/db: receives it/],
     ['takes a tunnel', { lan: { bridge: { mode: 'gre' } } }, 'web', cache, /GRE tunnel from n1 to n2/],

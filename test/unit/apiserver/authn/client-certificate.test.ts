@@ -39,9 +39,9 @@ describe('apiserver/authn/client-certificate: two authorities', () => {
   it('accepts certificates of either CA, and closes a connection whose CA is no longer trusted', async () => {
     const whoIs = authenticate();
     const old = await former.issueClient('ada', ['staff']);
-const young = await next.issueClient('bob', ['staff']);
+    const young = await next.issueClient('bob', ['staff']);
     const oldSocket = connectionWith(old);
-const youngSocket = connectionWith(young);
+    const youngSocket = connectionWith(young);
     assert.equal(whoIs(oldSocket).name, 'ada');
     assert.throws(() => whoIs(youngSocket), /Unauthorized/);
     held.authorities = [next.caPem, former.caPem];

@@ -68,7 +68,7 @@ describe('apiserver/authz: the ready-made roles', () => {
     const store = createInMemoryStore();
     const put = (place: string, object: object) => {
       const key = `/registry/rbac.authorization.k8s.io/${place}`;
-const value = Buffer.from(JSON.stringify(object));
+      const value = Buffer.from(JSON.stringify(object));
       return store.commit({ conditions: [], operations: [{ kind: 'put', key, value }] });
     };
     const objects = readdirSync(manifests).flatMap((file) =>

@@ -154,7 +154,7 @@ describe('apiserver/managed-fields ownership', function () {
     const property = fc.property(pairs, ({ schema, first, second }) => {
       fc.pre(!hasEmptyList(first) && !hasEmptyList(second));
       const left = createApplyBench(schema);
-const right = createApplyBench(schema);
+      const right = createApplyBench(schema);
       const apply = (bench: ApplyBench, manager: string, content: unknown): boolean =>
         run(bench, { manager, content: content as JsonObject, isApply: true, force: false });
       const isFree = apply(left, 'm1', first) && apply(left, 'm2', second);

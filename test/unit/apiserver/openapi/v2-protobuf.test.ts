@@ -25,7 +25,7 @@ function readMessage(bytes: Buffer): Field[] {
   while (position < bytes.length) {
     const tag = varint();
     const number = Math.floor(tag / 8);
-const wireType = tag % 8;
+    const wireType = tag % 8;
     if (wireType === 0) fields.push([number, varint()]);
     else if (wireType === 1) fields.push([number, take(8).readDoubleLE()]);
     else if (wireType === 2) fields.push([number, take(varint())]);

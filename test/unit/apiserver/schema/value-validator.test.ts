@@ -54,7 +54,7 @@ describe('apiserver/schema/value-validator', () => {
     const cases = schemas.chain((schema) => fc.tuple(fc.constant(schema), fc.array(valuesOf(schema))));
     const property = fc.property(cases, ([schema, values]) => {
       const whole = ajv.compile(toJsonSchema(schema));
-const lazy = createValueValidator(schema);
+      const lazy = createValueValidator(schema);
       for (const value of values)
         assert.deepEqual(describeAll(lazy(value)), describeAll(whole(value) ? [] : (whole.errors ?? [])));
     });

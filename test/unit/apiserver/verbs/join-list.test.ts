@@ -81,7 +81,7 @@ describe('apiserver/verbs/join-list', () => {
       return { key: `${kind.prefix}foo-${index}`, value, revision: index + 1 };
     });
     const first = entries[0];
-const last = entries.at(-1);
+    const last = entries.at(-1);
     assert(first !== undefined && last !== undefined);
     const kept = kind.codec.decode(first);
     const now = Date.parse('2026-01-02T00:00:00Z');

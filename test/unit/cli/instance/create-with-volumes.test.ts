@@ -26,5 +26,6 @@ describe('cli/instance/create-with-volumes: a volume that is refused', () => {
     assert.equal((await launch(true)).metadata.name, 'web');
   });
 
-  it('fails the launch if the volume cannot be created for another reason', () => assert.rejects(launch(false), /exceeded quota/));
+  it('fails the launch if the volume cannot be created for another reason', () =>
+    assert.rejects(launch(false), /exceeded quota/));
 });

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { namespaces } from '../../../../src/api/builtin.ts';
 import { images, members, storagePools } from '../../../../src/api/generated/resources.ts';
 import {
-  describeNowhere,
+  describeNotReadyAnywhere,
   requireExisting,
   requireNamespace,
   type Named,
@@ -57,10 +57,10 @@ describe('cli/instance/require-existing', () => {
     const somewhere = buildNetwork('lan', {
       status: { conditions, members: [{ name: 'n1', state: 'Created' }] },
     });
-    assert.deepEqual(describeNowhere('network', nowhere), [
+    assert.deepEqual(describeNotReadyAnywhere('network', nowhere), [
       'network "lan" is not ready: its subnet is taken',
     ]);
-    assert.deepEqual(describeNowhere('network', somewhere), []);
+    assert.deepEqual(describeNotReadyAnywhere('network', somewhere), []);
   });
 
   it('reports that -n names no network', async () => {

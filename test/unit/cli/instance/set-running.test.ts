@@ -73,7 +73,7 @@ describe('cli/instance/set-running', () => {
 
   it('succeeds once the requested state is reached, despite other problems', async () => {
     const one = build('one', [stopped, stalled]);
-const other = build('other', [running, stalled]);
+    const other = build('other', [running, stalled]);
     const connection = connect([one, other]);
     await setRunning(connection, one, false);
     await setRunning(connection, other, true);

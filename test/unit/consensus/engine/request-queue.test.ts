@@ -23,7 +23,7 @@ describe('consensus/engine/wire/request-queue', () => {
   it('sends one request at a time, in order', async () => {
     const { queue, sent, ask } = createQueue();
     const first = ask('a');
-const second = ask('b');
+    const second = ask('b');
     assert.deepEqual(sent, ['a']);
     queue.deliver(answer);
     await first;

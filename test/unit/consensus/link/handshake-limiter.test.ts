@@ -13,7 +13,7 @@ describe('consensus/link/handshake-limiter', () => {
     const clock = new FakeClock();
     const admit = createHandshakeLimiter(clock, { connections: 8, timeoutMs: 100 });
     const quick = buildConnection();
-const slow = buildConnection();
+    const slow = buildConnection();
     const leave = admit(quick);
     admit(slow);
     await clock.advance(99);

@@ -262,7 +262,7 @@ describe('failover: a member of the leader', () => {
 
   it('needs one confirmation, which outlasts the failover target', async () => {
     const clock = new FakeClock();
-const answers = [undefined, estate];
+    const answers = [undefined, estate];
     const ask = () => Promise.resolve(answers.shift()).then((said) => said ?? assert.fail('cut'));
     const check = createFailoverCheck(ask, 'n1', clock);
     const seen = [];

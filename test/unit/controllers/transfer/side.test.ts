@@ -7,7 +7,7 @@ import { MemoryClusterApi } from '../../../support/controllers/memory-cluster-ap
 describe('controllers/transfer/side: the instances that are read for one disk', () => {
   const devices = { data: { type: 'disk', disk: { path: '/srv', volume: 'data' } } } as const;
   const web = buildInstance('web');
-const db = buildInstance('db', { spec: { devices } });
+  const db = buildInstance('db', { spec: { devices } });
   const own = new MemoryClusterApi([web, db]);
   const side = new Side({ own, linked: () => own }, undefined, 'default', neverAborted);
   const cases: readonly (readonly [string, Disk | undefined, readonly string[]])[] = [

@@ -8,7 +8,7 @@ import {
   planPools,
   planRule,
   planScrubs,
-  planUpkeep,
+  planCephCommands,
   type Layout,
   type Order,
 } from '../../../../src/hostagent/ceph/plan.ts';
@@ -88,14 +88,14 @@ describe('hostagent/ceph: the orders of the keeper', () => {
     });
 
   it('removes one monitor at a time, and none that the quorum needs', () => {
-    assert.deepEqual(spell(planUpkeep(seated('a'), [], stateOf('a1'))), ['mon remove b']);
-    assert.deepEqual(planUpkeep(seated('a c'), [], stateOf('a1', { quorum: [0, 1] })), []);
+    assert.deepEqual(spell(planCephCommands(seated('a'), [], stateOf('a1'))), ['mon remove b']);
+    assert.deepEqual(planCephCommands(seated('a c'), [], stateOf('a1', { quorum: [0, 1] })), []);
   });
 
   it('drains what is deleted, and leaves alone what it does not know', () => {
     const disks = [buildCephDisk('a1', { deletionTimestamp }), buildCephDisk('b1')];
     const state = stateOf('a1 b1 c1');
-    assert.deepEqual(spell(planUpkeep(seated('a b c'), disks, state)), [
+    assert.deepEqual(spell(planCephCommands(seated('a b c'), disks, state)), [
       'osd crush reweight osd.0 0',
       'osd out osd.0',
     ]);
@@ -117,8 +117,8 @@ describe('hostagent/ceph: the orders of the keeper', () => {
       status: { ...cluster.status, report: { by: 'a', osds, ...layoutOf(`${copies} Member`) } },
     });
     const disks = [buildCephDisk('a1', { deletionTimestamp }), buildCephDisk('b1')];
-    assert.deepEqual(planUpkeep(keeping(2), disks, stateOf('a1 b1')), []);
-    assert.equal(planUpkeep(keeping(1), disks, stateOf('a1 b1')).length, 2);
+    assert.deepEqual(planCephCommands(keeping(2), disks, stateOf('a1 b1')), []);
+    assert.equal(planCephCommands(keeping(1), disks, stateOf('a1 b1')).length, 2);
   });
 
   it('has a damaged group scrubbed again once it has all its copies', () => {
@@ -135,7 +135,7 @@ describe('hostagent/ceph: the orders of the keeper', () => {
   it('ends an upgrade when Ceph asks for it', () => {
     const message = 'all OSDs are running reef or later but require_osd_release < reef';
     const state = stateOf('a1', { health: { checks: { OSD_UPGRADE_FINISHED: { summary: { message } } } } });
-    assert.deepEqual(spell(planUpkeep(seated('a b c'), [], state)), ['osd require-osd-release reef']);
+    assert.deepEqual(spell(planCephCommands(seated('a b c'), [], state)), ['osd require-osd-release reef']);
   });
 
   for (const [what, state, want] of [

@@ -40,7 +40,7 @@ describe('hostagent/instance/network-ports of an instance that names a missing p
     });
   const lan = (spec: Partial<Network['spec']>) => buildNetwork('lan', { spec });
   const closed = lan({ namespaces: ['others'] });
-const joined = lan({ bridge: { mode: 'vxlan' } });
+  const joined = lan({ bridge: { mode: 'vxlan' } });
   const port = { spec: { network: 'lan' } } as NetworkPort; // no more of it is read
   const refused = { ...port, status: { conditions: [buildCondition('Allocated', { status: 'False' })] } };
 

@@ -23,7 +23,7 @@ describe('hostagent/snapshot/locate-snapshot', () => {
 
   it('shortens a name that is too long, and keeps it unique', () => {
     const one = locate(longest, 'a');
-const other = locate(longest, 'b');
+    const other = locate(longest, 'b');
     assert.equal(`.new-${one.volume}@${one.snapshot}`.length, 255);
     assert.notEqual(one.snapshot, other.snapshot);
   });

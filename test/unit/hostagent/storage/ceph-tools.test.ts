@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { HostError } from '../../../../src/hostagent/exec/host-error.ts';
 import { explainLogin } from '../../../../src/hostagent/storage/ceph/ceph-login.ts';
-import { unlessSaid } from '../../../../src/hostagent/storage/ceph/ceph-tools.ts';
+import { ignoreMatchingError } from '../../../../src/hostagent/storage/ceph/ceph-tools.ts';
 
 const logged =
   '2026-01-01T18:22:34.438+0000 7f99577fe6c0 -1 librbd::image::OpenRequest: failed to find snapshot base\n';
@@ -13,7 +13,7 @@ describe('hostagent/storage/ceph/ceph-tools', () => {
 
   it('recognizes an error message that log lines have split', async () => {
     const said = `rbd: clone error: ${logged}${logged}(2) No such file or directory\n`;
-    assert.equal(await unlessSaid(absence, fail(said)), undefined);
+    assert.equal(await ignoreMatchingError(absence, fail(said)), undefined);
   });
 
   it('reports what a member needs that has no configuration of Ceph', async () => {
@@ -28,6 +28,6 @@ describe('hostagent/storage/ceph/ceph-tools', () => {
 
   it('passes on any other error', async () => {
     const said = `rbd: clone error: ${logged}(13) Permission denied\n`;
-    await assert.rejects(unlessSaid(absence, fail(said)), /running rbd/);
+    await assert.rejects(ignoreMatchingError(absence, fail(said)), /running rbd/);
   });
 });

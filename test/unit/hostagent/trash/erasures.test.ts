@@ -46,7 +46,7 @@ const calls: Readonly<Record<string, readonly string[]>> = {
   'hostagent/move/arrive.ts': [copy],
   'hostagent/move/settle-copy.ts': [copy],
   'hostagent/move/spare-disk.ts': [copy, helper],
-  'hostagent/move/take-up-disk.ts': [copy],
+  'hostagent/move/take-over-disk.ts': [copy],
   'hostagent/reset-host.ts': ['`musterd reset`'],
   'hostagent/snapshot/snapshot-agent.ts': ['a deleted snapshot or image'],
   'hostagent/standby/promote-volume.ts': [copy],

@@ -4,7 +4,7 @@ import { lastRestoreOf } from '../../../../src/hostagent/volume/restore-volume.t
 
 describe('hostagent/volume: a restore that was done', () => {
   const older = { snapshot: 'monday' };
-const newer = { snapshot: 'friday' };
+  const newer = { snapshot: 'friday' };
   const record = { pool: 'local', isMade: true, restored: newer };
 
   it('is not done again when the database returns to the time of an older one', () => {

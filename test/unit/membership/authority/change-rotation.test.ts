@@ -62,7 +62,7 @@ describe('daemon/authority/change-exchange', () => {
     assert.equal(Date.parse(endsAt), Math.floor((clock.now() + 30 * dayMs) / 1_000) * 1_000);
     assert.equal(formerCert, authority.certPem);
     const made = new X509Certificate(newCert);
-const own = new X509Certificate(authority.certPem);
+    const own = new X509Certificate(authority.certPem);
     assert.equal(made.subject, own.subject);
     assert(!made.publicKey.equals(own.publicKey));
     assert.equal(keys?.former, authority.keyPem);

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import type { RotationStep } from '../../../../src/api/cluster/authority.ts';
 import type { CaRotation, OpenRotation } from '../../../../src/membership/authority/rotation-record.ts';
 import { holdAuthority, stateIn } from '../../../../src/membership/authority/held-authority.ts';
-import { planOwnDuty } from '../../../../src/membership/authority/follow-rotation.ts';
+import { planRotationStep } from '../../../../src/membership/authority/follow-rotation.ts';
 import { createAuthority, type KeyedCertificate } from '../../../../src/membership/pki/certificates.ts';
 import { createPrivateKeyPem } from '../../../../src/membership/pki/keys.ts';
 
@@ -40,7 +40,7 @@ describe('daemon/authority: a member in an exchange', () => {
     begun: OpenRotation | undefined,
     signing: KeyedCertificate,
   ): string {
-    const duty = planOwnDuty(stored, begun, signing.certPem);
+    const duty = planRotationStep(stored, begun, signing.certPem);
     return duty.kind === 'carry out' ? `${duty.kind} ${duty.exchange.step}` : duty.kind;
   }
 
@@ -66,7 +66,7 @@ describe('daemon/authority: a member in an exchange', () => {
   });
 
   it('reports a missed rotation once the new key is no longer stored', () => {
-    const duty = planOwnDuty(finished('Ended'), undefined, former.certPem);
+    const duty = planRotationStep(finished('Ended'), undefined, former.certPem);
     assert(duty.kind === 'missed');
     assert.match(duty.problem, /remove this member, and join its host again/);
   });

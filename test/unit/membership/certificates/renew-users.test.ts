@@ -67,7 +67,7 @@ describe('daemon/certificates/renew-users', () => {
 
   it('signs certificates of the former CA again during a rotation', async () => {
     const former = await found();
-const next = await found();
+    const next = await found();
     const file = await buildFile(former, 1);
     const renewed = await withRenewedUsers(file, trusting(next, former), nowMs);
     const data = renewed?.users[0]?.user['client-certificate-data'] ?? '';

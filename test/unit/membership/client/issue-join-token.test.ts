@@ -29,7 +29,7 @@ describe('runtime/issue-join-token', () => {
 
   it('replaces the token of a controller that always recreates it first', async () => {
     const clusterApi = new MemoryClusterApi([buildMember('n1')]);
-const { signal } = new AbortController();
+    const { signal } = new AbortController();
     const caPem = await createAuthority('test', createPrivateKeyPem(), Date.now());
     const deps = { clusterApi, caPem, clock: new FakeClock(Date.now()) };
     const remove = clusterApi.delete.bind(clusterApi);
@@ -45,7 +45,7 @@ const { signal } = new AbortController();
   for (const turns of [0, 1, 2, 3, 4, 5, 6])
     it(`keeps a user's token against one that the controller writes ${turns} turns later`, async () => {
       const clusterApi = new MemoryClusterApi();
-const { signal } = new AbortController();
+      const { signal } = new AbortController();
       const caPem = await createAuthority('test', createPrivateKeyPem(), Date.now());
       const deps = { clusterApi, caPem, clock: new FakeClock(Date.now()) };
       await clusterApi.create(members, buildMember('n1'));

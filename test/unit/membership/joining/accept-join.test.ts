@@ -103,7 +103,7 @@ describe('daemon/join/accept-join', () => {
   it('gives the same host the same answer when the first one was lost', async () => {
     const { deps, request, peers } = await buildWorld();
     const one = await join(deps, request);
-const two = await join(deps, request);
+    const two = await join(deps, request);
     assert.deepEqual([one.id, peers.length], [two.id, 2]);
   });
 

@@ -14,7 +14,7 @@ describe('membership/links/link-route', () => {
 
   it("admits a link's key, and no other, when anonymous clients have used up their limit", async () => {
     const own = await makeCertificate();
-const other = await makeCertificate();
+    const other = await makeCertificate();
     const record = { peer: { fingerprint: keyFingerprint(own) } };
     const links = { answering: () => ({ link: { metadata: { name: 'rome' } }, record }) };
     const route = createLinkRoute({ links } as unknown as LinkRouteDeps); // it answers nothing here

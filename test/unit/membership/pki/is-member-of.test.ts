@@ -6,7 +6,7 @@ import { createTestPki } from '../../../support/certificates.ts';
 describe('daemon/pki/is-member-of', () => {
   it('recognizes a member by a currently trusted CA', async () => {
     const former = await createTestPki();
-const next = await createTestPki();
+    const next = await createTestPki();
     const held = { authorities: [former.caPem] };
     const isMember = isMemberOf({ authorities: () => held.authorities });
     const young = new X509Certificate((await next.issueMember('n1')).certPem);
@@ -19,7 +19,7 @@ const next = await createTestPki();
 
   it('recognizes a member by its key if no trusted CA has signed it', async () => {
     const own = await createTestPki();
-const elsewhere = await createTestPki();
+    const elsewhere = await createTestPki();
     const known = await elsewhere.issueMember('n1');
     const isMember = isMemberOf({
       authorities: () => [own.caPem],

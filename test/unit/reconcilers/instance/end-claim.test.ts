@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import type { BackupRestore } from '../../../../src/api/generated/backup-restore.ts';
 import type { InstanceStatus } from '../../../../src/api/generated/instance.ts';
-import { endLapsedClaims } from '../../../../src/reconcilers/instance/end-claim.ts';
+import { endExpiredClaims } from '../../../../src/reconcilers/instance/end-claim.ts';
 import { buildInstance } from '../../../support/build-objects.ts';
 
 const past = '2026-01-01T00:00:00Z';
@@ -13,7 +13,7 @@ const copying = { ...queued, phase: 'Copying' } as const;
 
 function end(status: InstanceStatus, phase?: 'Failed' | 'Running', committed = false): InstanceStatus {
   const restore = { metadata: { name: 'r', uid: 'r' }, status: { phase, committed } } as BackupRestore;
-  return endLapsedClaims(buildInstance('web', { status: { member: 'a', ...status } }), {
+  return endExpiredClaims(buildInstance('web', { status: { member: 'a', ...status } }), {
     listRestores: () => (phase === undefined ? [] : [restore]),
     getOperation: () => undefined,
     nowMs: () => Date.parse(now),

@@ -3,7 +3,7 @@ import { flowLimits } from '../../../../src/apiserver/flow/flow-control.ts';
 import {
   memberFinalizerStep,
   removal,
-  type RemovalManner,
+  type RemovalOptions,
 } from '../../../../src/reconcilers/member/removal.ts';
 import { buildMember, runStep } from '../../../support/build-objects.ts';
 
@@ -127,7 +127,7 @@ describe('reconcilers/member/removal', () => {
           seen.push(`tokens of ${member}`);
           return Promise.resolve();
         },
-        removeFromDatabase: (member: string, { isCompromised }: RemovalManner) => {
+        removeFromDatabase: (member: string, { isCompromised }: RemovalOptions) => {
           seen.push(isCompromised ? `${member}, whose disk somebody else has` : member);
           return Promise.resolve();
         },

@@ -103,8 +103,8 @@ describe('reconcilers/network/allocation', () => {
     const older = { creationTimestamp: '2026-01-01T00:00:00Z' };
     const younger = { creationTimestamp: '2026-01-02T00:00:00Z' };
     const subnet = '10.60.0.1/24';
-const within = '10.60.0.9/24';
-const wide = '10.0.0.1/8';
+    const within = '10.60.0.9/24';
+    const wide = '10.0.0.1/8';
     const taken = (mine: string, theirs: string, by = 'good') =>
       `blocked: SubnetTaken: the subnet ${mine} overlaps ${theirs} of network ${by}; choose another in spec.ipv4.address`;
     const cases: readonly {

@@ -22,7 +22,7 @@ const addressesOf = ({ status }: Network) =>
 describe('reconcilers/network/joined', () => {
   it('gives members stable addresses from the top of the subnet, avoiding those of ports', async () => {
     const network = build();
-const claims = new Claims();
+    const claims = new Claims();
     claims.add('default/port', [{ scope: 'lan', value: '10.9.0.253' }]);
     await join(network, [c, b], claims);
     assert.deepEqual(addressesOf(network), ['b 10.9.0.254', 'c 10.9.0.252']);
@@ -48,8 +48,8 @@ const claims = new Claims();
 
   it('gives no two networks the same tunnel ID', async () => {
     const first = build();
-const second = build({}, '10.8.0.1/24', 'wan');
-const claims = new Claims();
+    const second = build({}, '10.8.0.1/24', 'wan');
+    const claims = new Claims();
     await join(first, [a], claims);
     await join(second, [a], claims);
     const chosen = second.status.tunnelId;

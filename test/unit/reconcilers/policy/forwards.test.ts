@@ -46,7 +46,7 @@ function forward(key: string, spec: Spec = {}, status: NonNullable<NetworkForwar
 
 describe('reconcilers/policy/acceptance', () => {
   const web = { ports: [{ port: 80, endPort: 90 }] };
-const dns = { ports: [{ port: 80, protocol: 'UDP' as const }] };
+  const dns = { ports: [{ port: 80, protocol: 'UDP' as const }] };
   const cases: readonly (readonly [name: string, spec: Spec, want: RegExp, others?: NetworkForward[]])[] = [
     ['takes a granted address', {}, /^settled/],
     ['needs its network', { network: 'nope' }, /NetworkNotFound/],

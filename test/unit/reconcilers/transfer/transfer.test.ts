@@ -8,7 +8,7 @@ import {
   isAtRest,
   evaluateExisting,
   evaluateOriginal,
-  listVolumesAlong,
+  listIncludedVolumes,
   type Disk,
 } from '../../../../src/reconcilers/transfer/evaluate-plan.ts';
 import {
@@ -112,11 +112,11 @@ describe('reconcilers/transfer', () => {
   });
 
   it('takes along all volumes, but those that a replicator leaves out', () => {
-    assert.deepEqual(listVolumesAlong({ of }, origin), ['own', 'common']);
-    assert.deepEqual(listVolumesAlong({ of, mode: 'Replicate', withoutVolumes: ['common'] }, origin), [
+    assert.deepEqual(listIncludedVolumes({ of }, origin), ['own', 'common']);
+    assert.deepEqual(listIncludedVolumes({ of, mode: 'Replicate', withoutVolumes: ['common'] }, origin), [
       'own',
     ]);
-    assert.deepEqual(listVolumesAlong({ of: { ...of, kind: 'StorageVolume' } }, origin), []);
+    assert.deepEqual(listIncludedVolumes({ of: { ...of, kind: 'StorageVolume' } }, origin), []);
   });
 
   const owner = { apiVersion: 'v', kind: 'InstanceSet', name: 'set', uid: 'u' };
@@ -172,7 +172,8 @@ describe('reconcilers/transfer', () => {
     ['running', { status: { ...stopped, conditions: [buildCondition('Running')] } }, false],
   ];
   for (const [name, differences, want] of rests)
-    it(`decides whether an instance is stopped that is ${name}`, () => assert.equal(isAtRest(web(differences)), want));
+    it(`decides whether an instance is stopped that is ${name}`, () =>
+      assert.equal(isAtRest(web(differences)), want));
 
   it("lists only the users' snapshots", () => {
     const build = (name: string, { spec, status, ...metadata }: Differences<Snapshot> = {}): Snapshot => ({
@@ -220,7 +221,7 @@ describe('reconcilers/transfer', () => {
       spec: { of: { kind: 'Instance', name: 'any' }, ...(from && { from: { name: from, uid: from } }) },
     });
     const first = build('a');
-const second = build('web.a');
+    const second = build('web.a');
     const other = `shop.a-${digestOf('web.a')}`;
     const nameCopy = createCopyNames([first, second], [build('shop.a', 'a')]);
     assert.deepEqual([nameCopy(first, 'shop.a'), nameCopy(second, 'shop.a')], ['shop.a', other]);

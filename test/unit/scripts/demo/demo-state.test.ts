@@ -9,7 +9,7 @@ import {
   type DemoState,
   type DemoTargets,
 } from '../../../../scripts/demo/demo-state.ts';
-import { createPatience } from '../../../../scripts/demo/patience.ts';
+import { createStallDetector } from '../../../../scripts/demo/stall-detector.ts';
 import {
   buildCondition,
   buildImage,
@@ -88,7 +88,7 @@ describe('scripts/demo', () => {
   });
 
   it('gives up on what has been stalled for half a minute without a break', () => {
-    const findHopeless = createPatience();
+    const findHopeless = createStallDetector();
     const stalled = { about: 'network lan', message: '', isStalled: true };
     const slow = { about: 'image busybox', message: '', isStalled: false };
     assert.deepEqual(findHopeless([stalled, slow], 0), []);

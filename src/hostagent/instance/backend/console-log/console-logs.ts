@@ -5,7 +5,7 @@ import { crc32 } from 'node:zlib';
 import type { Clock } from '../../../../base/clock.ts';
 import { mebibyte } from '../../../../base/sizes.ts';
 import { systemCodeOf } from '../../../../base/system-code-of.ts';
-import { Turns } from '../../../../base/turns.ts';
+import { KeyedMutex } from '../../../../base/keyed-mutex.ts';
 import { formatMarks, type Mark, maxMarks, parseMarks, thinMarks } from './marks.ts';
 import type { Excerpt } from './select-lines.ts';
 
@@ -38,7 +38,7 @@ export class ConsoleLogs {
   readonly #generations = new Map<string, Generation>();
   /** Holds a function for each tracked log that stops its tracking. */
   readonly #tracked = new Map<string, () => void>();
-  readonly #turns = new Turns();
+  readonly #turns = new KeyedMutex();
 
   constructor({ directory, clock }: { readonly directory: string; readonly clock: Clock }) {
     this.#directory = directory;

@@ -1,11 +1,11 @@
 import { mkdir, readdir, rm, rmdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { isThere } from '../../../../base/is-there.ts';
+import { replaceFile } from '../../../../base/replace-file.ts';
 import { sha256Hex } from '../../../../base/sha256-hex.ts';
-import { Turns } from '../../../../base/turns.ts';
+import { KeyedMutex } from '../../../../base/keyed-mutex.ts';
 import type { CommandRunner } from '../../../exec/command.ts';
 import { hostErrorFrom } from '../../../exec/host-error.ts';
-import { writeFileAtomic } from '../../../exec/write-file-atomic.ts';
 import type { RuntimeSpec } from '../../driver.ts';
 import { appArmorDirectory, type InstanceHost } from '../../instance-host.ts';
 import { buildProfile, type AppArmorProfile } from './profiles.ts';
@@ -23,7 +23,7 @@ const compileTimeoutMs = 120_000;
 /** Loads the AppArmor profiles of containers, and gives each container a policy namespace. Does nothing without AppArmor. */
 export class Confinement {
   readonly #deps: ConfinementDeps;
-  readonly #turns = new Turns();
+  readonly #turns = new KeyedMutex();
 
   constructor(deps: ConfinementDeps) {
     this.#deps = deps;
@@ -57,7 +57,7 @@ export class Confinement {
     if (loaded.some((entry) => entry.startsWith(`${name}.`))) return;
     const file = join(this.#deps.directory, name);
     // The parser's cache is valid as long as it is newer than the source.
-    if (!(await isThere(file))) await writeFileAtomic(file, text);
+    if (!(await isThere(file))) await replaceFile(file, text);
     const args = ['--replace', '--write-cache', file];
     await this.#deps.commands.run({ program: 'apparmor_parser', args, timeoutMs: compileTimeoutMs }, signal);
   }

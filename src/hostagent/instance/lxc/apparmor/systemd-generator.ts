@@ -1,7 +1,7 @@
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
+import { replaceFile } from '../../../../base/replace-file.ts';
 import type { Attachments } from '../../../device/driver.ts';
-import { writeFileAtomic } from '../../../exec/write-file-atomic.ts';
 
 const target = '/dev/.muster-generators';
 
@@ -39,7 +39,7 @@ ${overrides.map(([version, ...settings]) => `[ "$version" -lt ${version} ] || pr
 export async function writeSystemdGenerator(directory: string): Promise<Attachments> {
   const base = join(directory, 'generators');
   await mkdir(base, { recursive: true });
-  await writeFileAtomic(join(base, 'muster-apparmor-generator'), generator, 0o755);
+  await replaceFile(join(base, 'muster-apparmor-generator'), generator, 0o755);
   return {
     generators: [{ kind: 'directory', base, source: '.', target, isReadOnly: true, isShifted: false }],
   };

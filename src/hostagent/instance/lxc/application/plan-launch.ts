@@ -35,7 +35,7 @@ export function planLaunch(
 ): Launch | undefined {
   if (ofImage === undefined && spec.application === undefined) return undefined;
   const image = ofImage ?? {};
-const own = spec.application ?? {};
+  const own = spec.application ?? {};
   const { command = [], args = [] } = own.command === undefined ? { ...image, ...own } : own;
   const words = [...command, ...args];
   if (words.length === 0) throw refuse('its image has no command; set spec.application.command');

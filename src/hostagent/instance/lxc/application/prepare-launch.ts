@@ -11,7 +11,7 @@ import type { Attachment, Attachments } from '../../../device/driver.ts';
 import type { CommandRunner } from '../../../exec/command.ts';
 import { HostError, isHostError } from '../../../exec/host-error.ts';
 import type { RuntimeSpec } from '../../driver.ts';
-import { lentDirectory, networkScript } from './network-script.ts';
+import { providedDirectory, networkScript } from './network-script.ts';
 import { formatOrders, planLaunch, type Launch } from './plan-launch.ts';
 
 const launchProgram = join(findReleaseRoot(import.meta.url), 'build', 'muster-launch');
@@ -84,7 +84,7 @@ export async function prepareLaunch(
     kind: 'directory',
     base: dirname(path),
     source: basename(path),
-    target: join(lentDirectory, name),
+    target: join(providedDirectory, name),
     isReadOnly: true,
     isShifted: false,
   });

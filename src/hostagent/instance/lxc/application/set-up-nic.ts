@@ -2,7 +2,7 @@ import type { Clock } from '../../../../base/clock.ts';
 import { createDeadline } from '../../../../base/deadline.ts';
 import type { SessionRunner } from '../../../exec/session.ts';
 import { describeSession } from '../describe-session.ts';
-import { lentDirectory } from './network-script.ts';
+import { providedDirectory } from './network-script.ts';
 
 interface NicDeps {
   readonly clock: Clock;
@@ -24,7 +24,7 @@ export async function setUpNic(
   signal: AbortSignal,
 ): Promise<void> {
   using deadline = createDeadline(clock, longestMs, `setting up ${nic} in ${name}`, signal);
-  const words = [`${lentDirectory}/orders/network`, 'plug', nic];
+  const words = [`${providedDirectory}/orders/network`, 'plug', nic];
   const program = { words, environment: {}, directory: '/', user: 0, group: 0 };
   try {
     const session = await sessions.open(

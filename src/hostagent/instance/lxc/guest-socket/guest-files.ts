@@ -1,8 +1,8 @@
 import { chmod, mkdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { isThere } from '../../../../base/is-there.ts';
+import { replaceFile } from '../../../../base/replace-file.ts';
 import type { Attachments } from '../../../device/driver.ts';
-import { writeFileAtomic } from '../../../exec/write-file-atomic.ts';
 import { InputStore } from '../../backend/input-store.ts';
 import type { CloudSeed } from '../../driver.ts';
 
@@ -34,7 +34,7 @@ export async function prepareGuestSocket(
   await chmod(base, 0o755);
   const texts = Object.entries(seed).map(([name, content]) => [name, content.toString()] as const);
   const run: GuestRun = { owner, seed: Object.fromEntries(texts) };
-  await writeFileAtomic(join(seedDirectory, runFile), JSON.stringify(run), 0o600);
+  await replaceFile(join(seedDirectory, runFile), JSON.stringify(run), 0o600);
   const mount = { kind: 'directory', base, source: '.', isReadOnly: true, isShifted: false } as const;
   return { guestSocket: ['/dev/lxd', '/dev/incus'].map((target) => ({ ...mount, target })) };
 }

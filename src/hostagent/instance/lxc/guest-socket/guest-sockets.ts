@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import type { Clock } from '../../../../base/clock.ts';
-import { Turns } from '../../../../base/turns.ts';
+import { KeyedMutex } from '../../../../base/keyed-mutex.ts';
 import type { LxcStates } from '../lxc-states.ts';
 import { readGuestRun, socketDirectory } from './guest-files.ts';
 import { serveGuest } from './serve-guest.ts';
@@ -15,7 +15,7 @@ export interface GuestSocketsDeps {
 export class GuestSockets {
   readonly #deps: GuestSocketsDeps;
   readonly #open = new Map<string, { readonly atMs: number; readonly close: () => void }>();
-  readonly #turns = new Turns();
+  readonly #turns = new KeyedMutex();
   #isStopped = false;
 
   constructor(deps: GuestSocketsDeps) {

@@ -2,7 +2,7 @@ import { readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { isNamespacedSysctl } from '../../../../api/instance/sysctl.ts';
 import { quoteForShell } from '../../../../base/quote-for-shell.ts';
-import { writeFileAtomic } from '../../../exec/write-file-atomic.ts';
+import { replaceFile } from '../../../../base/replace-file.ts';
 import type { KernelSpec } from '../../driver.ts';
 import type { InstanceHost } from '../../instance-host.ts';
 import { complaintsFile } from '../lxc-tools.ts';
@@ -32,8 +32,8 @@ export async function prepareKernel(
   { seccompProfile }: Pick<InstanceHost, 'seccompProfile'>,
 ): Promise<KernelPlaces> {
   const hook = join(directory, 'set-up-kernel');
-const profile = join(directory, 'seccomp');
-const socket = pathBeside(directory);
+  const profile = join(directory, 'seccomp');
+  const socket = pathBeside(directory);
   const calls = [
     ...Object.entries(sysctl)
       .filter(([name]) => isNamespacedSysctl(name))
@@ -42,11 +42,11 @@ const socket = pathBeside(directory);
   ];
   if (calls.length === 0) return {};
   const head = ['#!/bin/sh', `exec 2>>${quoteForShell(join(directory, complaintsFile))}`, 'set -e'];
-  await writeFileAtomic(hook, [...head, ...calls, ''].join('\n'), 0o700);
+  await replaceFile(hook, [...head, ...calls, ''].join('\n'), 0o700);
   if (intercepted === undefined) return { hook };
   const usual = seccompProfile === undefined ? '2\ndenylist' : await readFile(seccompProfile, 'utf8');
   const rules = intercepted.flatMap((call) => notifyRules[call]);
-  await writeFileAtomic(profile, [usual.trimEnd(), '[all]', ...rules, ''].join('\n'));
+  await replaceFile(profile, [usual.trimEnd(), '[all]', ...rules, ''].join('\n'));
   return { hook, interception: { profile, socket } };
 }
 

@@ -2,8 +2,8 @@ import { chmod, chown, mkdir, rmdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { IdRange } from '../../../../api/instance/raw-idmap.ts';
 import { quoteForShell } from '../../../../base/quote-for-shell.ts';
+import { replaceFile } from '../../../../base/replace-file.ts';
 import { HostError } from '../../../exec/host-error.ts';
-import { writeFileAtomic } from '../../../exec/write-file-atomic.ts';
 import type { IdMap } from '../../../id-map.ts';
 import type { RuntimeSpec } from '../../driver.ts';
 import { complaintsFile } from '../lxc-tools.ts';
@@ -50,7 +50,7 @@ export async function prepareRemappedRoot(
     `[ "$3" = pre-start ] || exec ${format('unremap', path)}`,
     `exec ${format('remap', path, rootfs, formatMap('uid'), formatMap('gid'))}`,
   ];
-  await writeFileAtomic(hook, `${lines.join('\n')}\n`, 0o700);
+  await replaceFile(hook, `${lines.join('\n')}\n`, 0o700);
   return { path, hook };
 }
 

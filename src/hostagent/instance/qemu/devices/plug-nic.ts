@@ -62,7 +62,7 @@ export async function connectTap(
 }
 
 /** Toggles the link, so that a guest that has moved here repeats DHCP. Each member has its own bridge and DHCP server. */
-export async function replugCable(
+export async function toggleLink(
   { clock, monitor }: MachineTools,
   name: string,
   signal: AbortSignal,

@@ -205,7 +205,7 @@ export function parseGuestUsage(meminfo: string, loadavg: string, sizeBytes: num
   const read = (name: string): number =>
     1024 * Number(new RegExp(`^${name}: +(\\d{1,12}) kB$`, 'm').exec(meminfo)?.[1]);
   const total = read('MemTotal');
-const available = read('MemAvailable');
+  const available = read('MemAvailable');
   const processCount = Number(/\/(\d{1,7}) /.exec(loadavg)?.[1]);
   const isPossible = available < total && total <= sizeBytes && processCount > 0;
   return isPossible ? { memoryBytes: total - available, memoryLimitBytes: total, processCount } : undefined;

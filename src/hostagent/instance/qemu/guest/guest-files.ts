@@ -88,7 +88,7 @@ export class GuestFiles {
   async #publish(path: string, files: readonly InputFile[]): Promise<void> {
     using deadline = createDeadline(this.#clock, deliveryMs, 'writing files in the guest');
     const directory = quoteForShell(path);
-const generation = nameGeneration(files);
+    const generation = nameGeneration(files);
     const tag = tagOfFiles(path);
     const run = (doing: string, script: string): Promise<void> =>
       this.#run(

@@ -4,7 +4,7 @@ import type { Clock } from '../../../../base/clock.ts';
 import { createDeadline } from '../../../../base/deadline.ts';
 import { isJsonObject } from '../../../../base/json-object.ts';
 import { orAborted } from '../../../../base/or-aborted.ts';
-import { oneAtATime } from '../../../../base/turns.ts';
+import { oneAtATime } from '../../../../base/keyed-mutex.ts';
 import { HostError } from '../../../exec/host-error.ts';
 import { connectIn } from '../connect-in.ts';
 import type { MachineTools } from '../machine-tools.ts';
@@ -92,17 +92,19 @@ export class QemuAgent {
     if (!this.#mayBeFrozen || this.#snapshotCount > 0) return;
     this.#mayBeFrozen = false;
     // The status is checked first, because a thaw would also end a freeze that a user in the guest made without the agent.
-    this.#inTurn(
+    this.#withVolumeLock(
       async (ask) => (await ask('guest-fsfreeze-status')) === 'frozen' && ask('guest-fsfreeze-thaw'),
     ).catch(() => (this.#mayBeFrozen = true));
   }
 
   #ask(command: string): Promise<unknown> {
-    return this.#inTurn((ask) => ask(command));
+    return this.#withVolumeLock((ask) => ask(command));
   }
 
   /** The port accepts only one connection. */
-  async #inTurn(work: (ask: (command: string) => Promise<unknown>) => Promise<unknown>): Promise<unknown> {
+  async #withVolumeLock(
+    work: (ask: (command: string) => Promise<unknown>) => Promise<unknown>,
+  ): Promise<unknown> {
     using deadline = createDeadline(this.#clock, answerMs, 'asking qemu-guest-agent', this.#ended.signal);
     const ask = async (command: string): Promise<unknown> => {
       const socket = await this.#connect(deadline.signal);
@@ -121,8 +123,8 @@ export async function askQemuAgent(socket: Duplex, execute: string): Promise<unk
   const id = randomInt(2 ** 31);
   const echo = new RegExp(`\xff\\{"return": ?${id}\\}\r?\n`);
   let text = '';
-let chunkCount = 0;
-let isSent = false;
+  let chunkCount = 0;
+  let isSent = false;
   socket.write(`\xff${JSON.stringify({ execute: 'guest-sync-delimited', arguments: { id } })}\n`, 'latin1');
   for await (const chunk of socket as AsyncIterable<Buffer>) {
     text += chunk.toString('latin1');

@@ -56,7 +56,7 @@ export async function writeConfigDrive(
   // The seed may have values of Secrets.
   const place = inputs === undefined ? home : store.directory;
   const directory = join(place, 'config');
-const drive = join(place, guestFiles.config);
+  const drive = join(place, guestFiles.config);
   // A VM always gets a seed, because it has no other way to learn its host name.
   const cloudInit = withSeedInputs(
     spec.cloudInit ?? buildCloudSeed({ name: spec.hostname, uid: spec.uid }, {}),

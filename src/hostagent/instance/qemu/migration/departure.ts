@@ -4,7 +4,7 @@ import type { LiveTarget } from '../../driver.ts';
 import { endMachine } from '../launch-machine.ts';
 import type { MachineState } from '../machine-state.ts';
 import type { MachineTools } from '../machine-tools.ts';
-import { giveUpSending } from './mirror.ts';
+import { abortSending } from './mirror.ts';
 import { sendMachine } from './send-machine.ts';
 
 /** What this process knows of a VM's last live move away from this host. See `MachineMemory`. */
@@ -74,7 +74,7 @@ export class Departure {
 
   async cancel(): Promise<void> {
     this.#sending.abort(new HostError('Busy', 'the VM was resumed on this member'));
-    await giveUpSending(this.#tools);
+    await abortSending(this.#tools);
     this.#dueMs = Infinity;
   }
 }

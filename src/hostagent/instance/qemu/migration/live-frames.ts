@@ -25,7 +25,7 @@ export async function* readFrames(chunks: AsyncIterable<Buffer>): AsyncGenerator
     held = Buffer.concat([held, chunk]);
     while (held.length >= headerBytes && held.length >= headerBytes + held.readUIntBE(1, 3)) {
       const kind = kinds[held.readUInt8(0)];
-const end = headerBytes + held.readUIntBE(1, 3);
+      const end = headerBytes + held.readUIntBE(1, 3);
       if (kind === undefined)
         throw new HostError(
           'NotSupported',

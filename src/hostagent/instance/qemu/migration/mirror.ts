@@ -65,7 +65,7 @@ export async function awaitMirror(
 }
 
 /** Cleans up after a failed move, including one under an earlier musterd. A VM that was sent completely stays paused. */
-export async function giveUpSending({ clock, monitor }: MachineTools): Promise<void> {
+export async function abortSending({ clock, monitor }: MachineTools): Promise<void> {
   using deadline = createDeadline(clock, tidyMs, 'aborting a live move');
   const ask = (command: string, args: object): Promise<unknown> =>
     monitor.ask(command, args, deadline.signal).catch(ignoreRefusal);

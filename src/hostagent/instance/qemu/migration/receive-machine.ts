@@ -17,7 +17,7 @@ import type { MachineTools } from '../machine-tools.ts';
 import { parseLayout, type Layout } from './layout.ts';
 import { readFrames, type Frame } from './live-frames.ts';
 import { awaitMigration, beginReceiving } from './migration.ts';
-import { createStandIn } from './stand-in.ts';
+import { createStagedState } from './staged-state.ts';
 import { beginReceipts } from './window.ts';
 
 const lastMs = 30_000;
@@ -41,7 +41,7 @@ export async function receiveMachine(
   const layout = await checkLayout(tools, spec, { first: (await frames.next()).value, foreignIds }, signal);
 
   await requireSameDisk(spec, layout, isDiskShared);
-  if (isDiskShared) await createStandIn(tools, spec, signal);
+  if (isDiskShared) await createStagedState(tools, spec, signal);
   // Deletes the leftovers of an earlier attempt. For a raw disk, the file is only a placeholder.
   const script = `find . -mindepth 1 -delete && truncate --size=${layout.diskBytes} ${machineDiskFile} && sync .`;
   await commands.run(inJail(await findJail(tools, spec, signal), ['sh', '-c', script]), signal);

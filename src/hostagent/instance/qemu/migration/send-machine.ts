@@ -10,7 +10,7 @@ import type { MachineTools } from '../machine-tools.ts';
 import { readLayout } from './layout.ts';
 import { formatFrame, type Frame } from './live-frames.ts';
 import { awaitMigration, beginSending, lookMs, readMigration } from './migration.ts';
-import { endMirror, giveUpSending, startMirror } from './mirror.ts';
+import { endMirror, abortSending, startMirror } from './mirror.ts';
 import { takeBack } from './saved-memory.ts';
 import { openWindow, type Window } from './window.ts';
 
@@ -73,7 +73,7 @@ export async function* sendMachine(
   // Cleans up here and not in `finally`: the reader may be stuck on a dead connection, which would keep the guest paused.
   const tidied = sent.then(async () => {
     over.abort();
-    if (!frames.writableEnded) await giveUpSending(tools).catch(() => undefined);
+    if (!frames.writableEnded) await abortSending(tools).catch(() => undefined);
   });
   try {
     yield* frames as AsyncIterable<Buffer>;
@@ -108,7 +108,7 @@ async function send(
     say('progress', text);
   };
 
-  await giveUpSending(tools);
+  await abortSending(tools);
   const layout = await readLayout(tools, run, signal);
   say('layout', JSON.stringify({ ...layout, ...(isDiskShared && { isDiskShared }) }));
   // QEMU blocks until the NBD server has sent its greeting, so the mirror starts only after that greeting has arrived.

@@ -3,12 +3,12 @@ import { join } from 'node:path';
 import { parseJson } from '../../../../base/json-object.ts';
 import { linkLocalAddress } from '../../../../base/net/eui64.ts';
 import { readOnce } from '../../../../base/read-once.ts';
-import { Turns } from '../../../../base/turns.ts';
+import { KeyedMutex } from '../../../../base/keyed-mutex.ts';
+import { replaceFile } from '../../../../base/replace-file.ts';
 import { keptStateOf } from '../../../drift/kept-state.ts';
 import { keptTablesOf } from '../../../drift/kept-tables.ts';
 import type { CommandRunner } from '../../../exec/command.ts';
 import { readText } from '../../../exec/read-text.ts';
-import { writeFileAtomic } from '../../../exec/write-file-atomic.ts';
 import type { NetworkRef, NetworkSpec } from '../../driver.ts';
 import { keepForNetwork } from '../../keep-for-network.ts';
 import type { NicOwner, LocalNic, NetworkPolicies, PlanPolicies } from '../../policies.ts';
@@ -47,7 +47,7 @@ export class BridgePolicies {
   readonly #commands: CommandRunner;
   readonly #path: string;
   readonly #nics = new Map<string, NotedNic>();
-  readonly #turns = new Turns();
+  readonly #turns = new KeyedMutex();
   #last: ((signal: AbortSignal) => Promise<void>) | undefined;
   #isRecalled = false;
   #written = '';
@@ -121,7 +121,7 @@ export class BridgePolicies {
   #listNics(book: Pick<AddressBook, 'get'>): readonly LocalNic[] {
     return [...this.#nics.keys()].toSorted().flatMap((id) => {
       const nic = this.#nics.get(id);
-const seat = book.get(id);
+      const seat = book.get(id);
       if (nic === undefined || seat === undefined) return [];
       const { hwaddr, ipv4Address, ipv6Addresses } = seat;
       const addresses = [...(ipv4Address === undefined ? [] : [ipv4Address]), ...ipv6Addresses];
@@ -208,7 +208,7 @@ const seat = book.get(id);
   }
 
   async #write(text: string): Promise<void> {
-    if (text !== this.#written) await writeFileAtomic(this.#path, text, 0o600);
+    if (text !== this.#written) await replaceFile(this.#path, text, 0o600);
     this.#written = text;
   }
 }

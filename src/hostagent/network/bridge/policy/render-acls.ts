@@ -35,7 +35,7 @@ export function renderAclHooks(
   policies: NetworkPolicies,
 ): Readonly<Record<'bridge' | 'inet', Chains>> {
   const receivers = listGuarded(nics, policies.acls.groups, 'ingress');
-const senders = listGuarded(nics, policies.acls.groups, 'egress');
+  const senders = listGuarded(nics, policies.acls.groups, 'egress');
   return {
     bridge: renderPorts(receivers, senders),
     inet: { ...renderEntries(bridge, senders), ...renderReceivers(nics, receivers, policies) },
@@ -121,7 +121,7 @@ function renderRouted(receivers: readonly Guarded[]): readonly string[] {
 
 function renderEntries({ interface: name, ipv4, ipv6 }: Bridge, senders: readonly Guarded[]): Chains {
   const from = `iifname "${name}"`;
-const to = `oifname "${name}"`;
+  const to = `oifname "${name}"`;
   const pass = (verdict: string, ...matches: readonly string[]) =>
     matches.map((match) => `${match} ${verdict}`);
   const subnets = [ipv4?.address, ipv6?.address].filter((one) => one !== undefined).map(canonicalSubnet);

@@ -4,7 +4,7 @@ import { receiveTree } from '../../../transfer/receive-tree.ts';
 import { sendTree } from '../../../transfer/send-tree.ts';
 import { flushStep } from '../../content/flush-step.ts';
 import { waitForRelease } from '../../release-space.ts';
-import { unlessSaid } from '../ceph-tools.ts';
+import { ignoreMatchingError } from '../ceph-tools.ts';
 import type { PoolObservation, PoolRef, StorageDriver } from '../../driver.ts';
 import type { MountedTools } from '../../mounted/pool-work.ts';
 import { volumesOf } from '../../pool-files.ts';
@@ -31,7 +31,8 @@ export function createCephfsDriver({ directory, ...deps }: Omit<MountedTools, 'f
   return {
     name: 'cephfs',
     defaultSource: (_directory, name) => name,
-    observe: async (pool, signal) => (await unlessSaid(brokenMount, observe(pool, signal))) ?? missing,
+    observe: async (pool, signal) =>
+      (await ignoreMatchingError(brokenMount, observe(pool, signal))) ?? missing,
     measure: (pool, signal) => volumes.measure(mounted(pool), signal),
     measureVolume: (pool, ...rest) => volumes.measureVolume(mounted(pool), ...rest),
     pack: (pool, ...rest) => volumes.pack(mounted(pool), ...rest),

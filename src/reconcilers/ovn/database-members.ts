@@ -1,0 +1,99 @@
+import type { ClusterStatusOvnDatabase } from '../../api/generated/cluster.ts';
+import type { Member } from '../../api/generated/member.ts';
+import { compareText } from '../../base/compare-text.ts';
+import { isOnline, unavailability } from '../member/availability.ts';
+
+export type Seat = ClusterStatusOvnDatabase;
+
+export interface DatabaseMemberFacts {
+  readonly seats: readonly Seat[];
+  readonly members: readonly Member[];
+  /** Whether a server has been disconnected from the databases for too long. */
+  readonly isLost: (seat: Seat) => boolean;
+  /** Whether the northbound database has responded recently. Its servers outlive musterd and its reports. */
+  readonly isAnswering: boolean;
+  readonly now: string;
+}
+
+export interface DatabaseMemberPlan {
+  readonly seats: readonly Seat[];
+  readonly retired: readonly string[];
+  /** Whether the databases must be created from scratch, after which all rows are written again. */
+  readonly isFounding: boolean;
+}
+
+const maxSeats = 3;
+
+export function findHolder(seat: Seat, members: readonly Member[]): Member | undefined {
+  return members.find(({ status }) => status?.ovn?.databaseAddress === seat.address);
+}
+
+export function isConnected(seat: Seat, members: readonly Member[]): boolean {
+  const holder = findHolder(seat, members);
+  return holder !== undefined && isOnline(holder) && holder.status?.ovn?.database?.since === seat.since;
+}
+
+/** Chooses the members that run OVN's databases: three if there are enough, else one. Raft needs one change at a time. */
+export function planDatabaseMembers({
+  seats,
+  members,
+  isLost,
+  isAnswering,
+  now,
+}: DatabaseMemberFacts): DatabaseMemberPlan {
+  const able = members
+    .filter((member) => unavailability(member) === undefined)
+    .flatMap((member) => toSeat(member, now));
+  const connected = seats.filter((seat) => isConnected(seat, members));
+  if (connected.length === 0) {
+    const isOver = seats.every((seat) => findHolder(seat, members) === undefined || isLost(seat));
+    const [founder] = byPreference(able, members);
+    if (!isOver || founder === undefined || (isAnswering && seats.length > 0))
+      return { seats, retired: [], isFounding: false };
+    return { seats: [{ ...founder, isFounder: true }], retired: [], isFounding: true };
+  }
+  // Clear `isFounder`: a founder that lost its files would otherwise create a second set of databases with the same ID.
+  const present = seats.map(({ isFounder: _founder, ...seat }) => ({
+    ...seat,
+    member: findHolder(seat, members)?.metadata.name ?? seat.member,
+  }));
+  const servers = new Set(
+    connected.flatMap((seat) => findHolder(seat, members)?.status?.ovn?.database?.servers ?? []),
+  );
+  const planOf = (next: readonly Seat[]): DatabaseMemberPlan => ({
+    seats: next,
+    retired: [...servers].filter((address) => next.every((seat) => seat.address !== address)).toSorted(),
+    isFounding: false,
+  });
+  if (planOf(present).retired.length > 0) return planOf(present);
+  const spares = able.filter(({ address }) => seats.every((seat) => seat.address !== address));
+  const leaving = present.find((seat) => {
+    const holder = findHolder(seat, members);
+    if (holder === undefined) return true;
+    // A server that stays disconnected although its member is online is removed, and starts again with empty databases.
+    if (!isConnected(seat, members)) return isLost(seat) && (isOnline(holder) || spares.length > 0);
+    return connected.length === maxSeats && unavailability(holder) !== undefined && spares.length > 0;
+  });
+  if (leaving !== undefined) return planOf(present.filter((seat) => seat !== leaving));
+  const [next] = byPreference(spares, members);
+  const mayGrow =
+    connected.length === seats.length && seats.length < maxSeats && seats.length + spares.length >= maxSeats;
+  return planOf(mayGrow && next !== undefined ? [...present, next] : present);
+}
+
+function toSeat({ metadata, status }: Member, since: string): readonly Seat[] {
+  const { databaseAddress: address, certificate } = status?.ovn ?? {};
+  return address === undefined || certificate === undefined
+    ? []
+    : [{ member: metadata.name, address, since }];
+}
+
+/** Prefers the voters of the cluster's own database, which are already spread over the failure domains. */
+function byPreference(seats: readonly Seat[], members: readonly Member[]): readonly Seat[] {
+  const voters = new Set(
+    members.filter(({ status }) => status?.databaseRole === 'voter').map(({ metadata }) => metadata.name),
+  );
+  return seats.toSorted(
+    (a, b) => Number(voters.has(b.member)) - Number(voters.has(a.member)) || compareText(a.member, b.member),
+  );
+}
