@@ -3,7 +3,7 @@ import { compareText } from '../../src/base/compare-text.ts';
 import type { Run } from './plan-runs.ts';
 
 /** The most that the runs of CI's share take together. They run beside the other levels, so they add less than that. */
-export const maxShareSeconds = 300;
+export const maxShareSeconds = 120;
 
 export interface Candidate {
   readonly run: Run;

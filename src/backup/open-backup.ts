@@ -4,7 +4,13 @@ import { listMissing, type BackupIndex, type BackupLabel } from './backup-index.
 import type { BackupStore } from './backup-store.ts';
 import { chooseBackup, listBackups, splitBackupDirectory } from './catalog.ts';
 import { parseKeys } from './encryption.ts';
-import { findLockedBackup, listWithLocked, refuseSuspicious } from './lock/locked-backups.ts';
+import {
+  findLockedBackup,
+  listWithLocked,
+  refuseSuspicious,
+  findExpiredBackup,
+  type LockedBackup,
+} from './lock/locked-backups.ts';
 import { openBackupStore, readBucketAccess } from './open-backup-store.ts';
 
 /** Flags of the commands that read a backup. */
@@ -32,15 +38,7 @@ export async function openBackup(
   const { place, id } = splitBackupDirectory(given) ?? { place: given, id: chosen };
   if ((chosen ?? id) !== id) throw new Error(`${given} and --id name different backups; pass only one`);
   const destination = await openBackupStore(place, () => readBucketAccess(environment));
-  const newest = id === undefined ? await chooseNewest(destination, signal, report) : undefined;
-  const locked = await findLockedBackup(
-    destination,
-    id ?? newest?.id ?? '',
-    signal,
-    newest ? undefined : report,
-  );
-  const backupStore = locked?.backupStore ?? destination;
-  const label = locked?.label ?? newest ?? chooseBackup(await listBackups(destination, signal, report), id);
+  const { backupStore, label } = await locateBackup(destination, id, signal, report);
   if (label.isEncrypted && keyFile === undefined)
     throw new Error(`${label.id} is encrypted: pass --key-file`);
   // An attacker who can write to the destination could otherwise substitute an unencrypted backup.
@@ -52,10 +50,34 @@ export async function openBackup(
     signal,
   );
   report(`backup ${label.id} of ${label.startedAt} is ${label.state.toLowerCase()}`);
-  if (locked) report(`it is read from the versions that were locked at ${locked.label.lockedAt ?? ''}`);
+  if (backupStore !== destination)
+    report(
+      `it is read from the versions that were locked from ${label.lockedAt ?? ''} until ${label.lockedUntil ?? ''}`,
+    );
   if (label.isSelective) report(`it has only the disks that schedule ${label.schedule} selects`);
   for (const line of listMissing(index)) report(`it lacks ${line}`);
   return { label, index, directory };
+}
+
+async function locateBackup(
+  backupStore: BackupStore,
+  id: string | undefined,
+  signal: AbortSignal,
+  report: (line: string) => void,
+): Promise<LockedBackup> {
+  if (id === undefined) {
+    const label = await chooseNewest(backupStore, signal, report);
+    return (await findLockedBackup(backupStore, label.id, signal)) ?? { backupStore, label };
+  }
+  const locked = await findLockedBackup(backupStore, id, signal, report);
+  if (locked !== undefined) return locked;
+  const labels = await listBackups(backupStore, signal, report);
+  const expired = labels.some((one) => one.id === id)
+    ? undefined
+    : await findExpiredBackup(backupStore, id, signal);
+  if (expired !== undefined)
+    report(`warning: ${id} was deleted and its locks have ended, so parts may be gone`);
+  return expired ?? { backupStore, label: chooseBackup(labels, id) };
 }
 
 async function chooseNewest(

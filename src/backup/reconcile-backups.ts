@@ -134,7 +134,14 @@ async function run(
   const { backupStore } = place;
   await requireVersions(backupStore).requireObjectLock(signal);
   const taken = await backUp();
-  const order = { backupStore, label: taken.label, lockDays, previous: status?.versionList, report: notify };
+  const order = {
+    backupStore,
+    label: taken.label,
+    lockDays,
+    retention: spec,
+    previous: status?.versionList,
+    report: notify,
+  };
   return { ...taken, lock: await tryLocking(deps, order, signal) };
 }
 

@@ -32,7 +32,7 @@ export function signRequest({ method, url, ...request }: S3Request, access: Buck
   headers.set('x-amz-date', date);
   headers.set('x-amz-content-sha256', payloadHash);
   if (sessionToken !== '') headers.set('x-amz-security-token', sessionToken);
-  const signed = [...headers].filter(([name]) => /^(content-md5|host|x-amz-.*)$/.test(name));
+  const signed = [...headers].filter(([name]) => /^(content-md5|content-type|host|x-amz-.*)$/.test(name));
   const names = signed.map(([name]) => name).join(';');
   const canonicalRequest = [
     ...[method, url.pathname, escapeReserved(url.search.slice(1))],

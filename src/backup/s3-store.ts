@@ -40,7 +40,10 @@ export function openS3Store(place: string, access: BucketAccess): BackupStore {
       () => connect(signal).listObjects('/', prefix, undefined, { ...options }),
       signal,
     );
-    if (found === null) throw new Error(`${origin} has no bucket ${bucket ?? ''}: create it first`);
+    if (found === null)
+      throw Object.assign(new Error(`${origin} has no bucket ${bucket ?? ''}: create it first`), {
+        status: 404,
+      });
     return found;
   }
   async function list(prefix: string, options: ListOptions, signal: AbortSignal) {

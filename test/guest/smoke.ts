@@ -7,10 +7,9 @@ const guest = useGuestHost();
 const { run } = guest;
 const { dataDir, muster } = useGuestMember(guest);
 // lxc starts in a fiftieth of the time that muster needs.
-const inside = (script: string): string =>
-  run(
-    `HOME=/tmp LXD_DIR=${dataDir}/lxd /mnt/build/lxd/usr/bin/lxc exec web -- sh -ec '${script}' </dev/null`,
-  );
+const lxc = (line: string): string =>
+  run(`HOME=/tmp LXD_DIR=${dataDir}/lxd /mnt/build/lxd/usr/bin/lxc ${line} </dev/null`);
+const inside = (script: string): string => lxc(`exec web -- sh -ec '${script}'`);
 // An attach command waits only three seconds for its effect.
 const waitInside = (check: string): string =>
   inside(`for try in $(seq 120); do ${check} >/dev/null 2>&1 && exit; sleep 1; done; exit 1`);
@@ -19,12 +18,12 @@ describe('a member with the kernel modules of Debian', function () {
   this.bail(true);
 
   it('runs a container on LVM, and restores its snapshot', () => {
-    muster('storage create thin lvm size=1GiB volume.size=64MiB');
-    muster('launch busybox web --storage thin');
+    lxc('storage create thin lvm size=1GiB volume.size=64MiB');
+    lxc('launch busybox web --storage thin');
     assert.match(inside('echo before >/letter; cat /proc/mounts'), /^\/dev\/mapper\/muster_\S+ \/ ext4/m);
-    muster('snapshot web first');
+    lxc('snapshot web first');
     inside('rm /letter');
-    muster('restore web first');
+    lxc('restore web first');
     assert.equal(inside('cat /letter'), 'before\n');
   });
 
@@ -33,8 +32,8 @@ describe('a member with the kernel modules of Debian', function () {
       exportfs -o rw,fsid=0,no_subtree_check 127.0.0.1:/tmp/nas
       rpc.mountd -N 2 -N 3 >/dev/null 2>&1; rpc.nfsd -N 3 -U --lease-time 15 --grace-time 10 4`);
     muster('storage create nas nfs source=127.0.0.1:/ volume.size=16MiB');
-    muster('volume create nas data');
-    muster('volume attach nas data web /srv');
+    lxc('storage volume create nas data');
+    lxc('storage volume attach nas data web /srv');
     waitInside('grep -q " /srv " /proc/mounts');
     inside('echo on the server >/srv/note; sync');
     assert.equal(
@@ -50,8 +49,8 @@ describe('a member with the kernel modules of Debian', function () {
         ip -n lan link add link wire1 name v$id up type vlan id $id; ip -n lan addr add 10.7.$id.9/24 dev v$id
       done
       ip netns exec lan sh -c 'echo 1 >/proc/sys/net/ipv4/conf/all/arp_ignore'`);
-    muster('network create office --type macvlan parent=wire0 vlan=10');
-    muster('network attach office web eth1');
+    lxc('network create office --type macvlan parent=wire0 vlan=10');
+    lxc('network attach office web eth1 eth1');
     waitInside('ip link show eth1');
     const survey = `ip link set eth1 up
       for id in 10 20; do ip addr add 10.7.$id.5/24 dev eth1; ping -c1 -W3 10.7.$id.9 >/dev/null && echo yes || echo no; done`;

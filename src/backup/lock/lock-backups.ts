@@ -4,10 +4,12 @@ import { from, lastValueFrom, mergeMap, toArray } from 'rxjs';
 import { findLongestLockDays } from '../../api/cluster/backup.ts';
 import { formatTimestamp } from '../../api/formats/timestamp.ts';
 import type { BackupScheduleStatus } from '../../api/generated/backup-schedule.ts';
+import { compareText } from '../../base/compare-text.ts';
 import type { BackupLabel } from '../backup-index.ts';
 import type { BackupStore, FileVersion, VersionRef, VersionedStore } from '../backup-store.ts';
 import { listBackups, listSiblings } from '../catalog.ts';
 import { isRepositoryName } from '../restic/repository.ts';
+import { listExpired, type Retention } from '../retention.ts';
 import { chooseVersions } from './choose-versions.ts';
 import {
   type LockedFile,
@@ -26,6 +28,7 @@ export interface LockOrder {
   /** The backup that has just finished. */
   readonly label: BackupLabel;
   readonly lockDays: number;
+  readonly retention: Retention;
   /** Taken from the cluster, not from the bucket, where a false list could claim that everything is locked. */
   readonly previous: BackupScheduleStatus['versionList'];
   /** The server's time, because a lock that a wrong clock has set cannot be undone. */
@@ -45,16 +48,15 @@ export function requireVersions({ versions }: BackupStore): VersionedStore {
 export async function lockBackups(order: LockOrder, signal: AbortSignal): Promise<LockStatus> {
   const { backupStore, label, nowMs, previous, report } = order;
   const versions = requireVersions(backupStore);
-  const siblings = listSiblings(await listBackups(backupStore, signal), label);
-  const backups = [label, ...siblings.filter(({ state }) => state !== 'Unfinished')];
+  const lastList = previous && { path: previous.path, versionId: previous.versionID };
+  const backups = await listRetained(order, lastList, signal);
   const repositories = new Set(backups.map(({ repository }) => repository).filter(isRepositoryName));
   const found: (readonly FileVersion[])[] = [];
   for (const directory of [...backups.map(({ id }) => id), ...repositories]) {
     await report(`locking: listing ${directory}`);
     found.push(await versions.list(directory, signal));
   }
-  const known =
-    previous && (await readListedFiles(versions, { ...previous, versionId: previous.versionID }, signal));
+  const known = lastList && (await readListedFiles(versions, lastList, signal));
   const files = await extendLocks(order, chooseVersions(found.flat(), known ?? [], label.repository), signal);
 
   const path = await writeList(backupStore, label.id, { backups, files }, signal);
@@ -66,6 +68,22 @@ export async function lockBackups(order: LockOrder, signal: AbortSignal): Promis
   for (const old of lists.filter(({ isCurrent, untilMs }) => isCurrent && untilMs < nowMs))
     await backupStore.remove(listDirectory, basename(old.path), signal);
   return { lockedUntil: formatTimestamp(list.untilMs), versionList: { path, versionID: list.versionId } };
+}
+
+/** Includes the backups that the retention rules keep, although someone else has deleted them since the last list. */
+async function listRetained(
+  { backupStore, label, retention }: LockOrder,
+  lastList: VersionRef | undefined,
+  signal: AbortSignal,
+): Promise<readonly BackupLabel[]> {
+  const present = (await listBackups(backupStore, signal)).filter(({ state }) => state !== 'Unfinished');
+  const listed = lastList ? await readListedBackups(requireVersions(backupStore), lastList, signal) : [];
+  const byId = new Map([...present, ...listed].map((one) => [one.id, one]));
+  const siblings = listSiblings([...byId.values()], label).toSorted((a, b) =>
+    compareText(b.startedAt, a.startedAt),
+  );
+  const expired = listExpired(siblings, label, retention);
+  return [label, ...siblings.filter((one) => !expired.includes(one))];
 }
 
 /** A lock is set beyond its period, so that most runs need not extend it. */

@@ -6,7 +6,7 @@ import { systemClock } from '../../base/clock.ts';
 import { compareText } from '../../base/compare-text.ts';
 import { describeError } from '../../base/describe-error.ts';
 import type { BackupLabel } from '../backup-index.ts';
-import type { BackupStore } from '../backup-store.ts';
+import type { BackupStore, VersionedStore } from '../backup-store.ts';
 import { findStartMs, listBackups } from '../catalog.ts';
 import { isTransient, statusOf } from '../s3-retry.ts';
 import {
@@ -31,7 +31,7 @@ export interface BackupListing {
   readonly suspicion: string | undefined;
 }
 
-interface LockedBackup {
+export interface LockedBackup {
   readonly label: ListedBackup;
   readonly backupStore: BackupStore;
 }
@@ -87,8 +87,16 @@ export async function findLockedBackup(
   warn?: Warn,
 ): Promise<LockedBackup | undefined> {
   const { versions } = backupStore;
-  if (versions === undefined) return undefined;
-  for (const list of await findLockedLists(backupStore, signal, warn)) {
+  return versions && openFirstWith(versions, await findLockedLists(backupStore, signal, warn), id, signal);
+}
+
+async function openFirstWith(
+  versions: VersionedStore,
+  lists: readonly StoredList[],
+  id: string,
+  signal: AbortSignal,
+): Promise<LockedBackup | undefined> {
+  for (const list of lists) {
     if (list.writtenMs < findStartMs(id) - clockSkewMs) continue;
     const label = (await readListedBackups(versions, list, signal)).find((one) => one.id === id);
     if (label === undefined) continue;
@@ -96,6 +104,16 @@ export async function findLockedBackup(
     return { label: describeLocked(label, list), backupStore: viewVersions(versions, files) };
   }
   return undefined;
+}
+
+/** For a deleted backup whose locks have ended. Its versions exist until a lifecycle rule or an intruder removes them. */
+export async function findExpiredBackup(
+  { versions }: BackupStore,
+  id: string,
+  signal: AbortSignal,
+): Promise<LockedBackup | undefined> {
+  const lists = (await (versions && findLists(versions, signal).catch(() => undefined))) ?? [];
+  return versions && openFirstWith(versions, lists.toReversed(), id, signal);
 }
 
 export function refuseSuspicious({ suspicion }: BackupListing): void {

@@ -23,7 +23,7 @@ case $probe in *'key not available'*) printf '%s\\n' "$directory" ;; esac
 /** Returns why a path, a device or a ZFS dataset is locked, or undefined if there is no sign of that. */
 export async function explainLock(place: string, run: RunProgram): Promise<string | undefined> {
   if (!place.startsWith('/')) return explainDataset(place, run);
-  if (place.startsWith('/dev/')) return existsSync(place) ? undefined : explainClosedVolumes(place);
+  if (place.startsWith('/dev/')) return explainClosedDevice(place);
   const [path = place, keyless = ''] = (
     await run('sh', ['-c', probeScript, 'probe', place], commandMs)
   ).split('\n');
@@ -31,18 +31,29 @@ export async function explainLock(place: string, run: RunProgram): Promise<strin
   return (await explainMount(path, run)) ?? explainDataset(path, run);
 }
 
-/** Names the volumes in /etc/crypttab that are not open. What is inside them cannot be seen, so any may hold a missing device. */
-export async function explainClosedVolumes(device = ''): Promise<string | undefined> {
-  const closed = (await readTable('/etc/crypttab')).flatMap(([name = '']) =>
-    existsSync(`/dev/mapper/${name}`) ? [] : name,
-  );
-  if (closed.length === 0) return undefined;
-  const own = closed.find((name) => device === `/dev/mapper/${name}`);
-  const cause =
-    own === undefined
-      ? `it may be on the encrypted volume ${closed.join(' or ')}, which is not open`
-      : `the encrypted volume ${own} is not open`;
-  return `${cause}; enter its passphrase, or check its key server, such as Tang`;
+const advice = 'enter its passphrase, or check its key server, such as Tang';
+
+/** For a missing device that is named after a volume in /etc/crypttab. */
+export async function explainClosedDevice(device: string): Promise<string | undefined> {
+  const name =
+    /^\/dev\/(?:mapper\/|disk\/by-id\/dm-(?:name|uuid-CRYPT-LUKS\d-\w+)-)(.+)/.exec(device)?.[1] ?? '';
+  return (await listClosedVolumes()).includes(name)
+    ? `the encrypted volume ${name} is not open; ${advice}`
+    : undefined;
+}
+
+/** What is inside a closed volume cannot be seen, so any of them may hold something that is missing. */
+export async function explainClosedVolumes(): Promise<string | undefined> {
+  const closed = (await listClosedVolumes()).join(' or ');
+  return closed === ''
+    ? undefined
+    : `it may be on the encrypted volume ${closed}, which is not open; ${advice}`;
+}
+
+async function listClosedVolumes(): Promise<readonly string[]> {
+  return (await readTable('/etc/crypttab'))
+    .map(([name = '']) => name)
+    .filter((name) => !existsSync(`/dev/mapper/${name}`));
 }
 
 /** Returns a sentence about a locked data directory. */
@@ -58,18 +69,18 @@ export async function refuseLockedDataDir(directory: string): Promise<void> {
 }
 
 async function explainMount(path: string, run: RunProgram): Promise<string | undefined> {
-  const mounted = new Set(
-    (await readMounts()).filter(({ type }) => type !== 'autofs').map(({ directory }) => directory),
-  );
-  for (const [source = '', target = ''] of await readTable('/etc/fstab')) {
+  const mounted = await listMountPoints();
+  for (const [source = '', target = '', type, options = ''] of await readTable('/etc/fstab')) {
     if (!isAtOrBelow(path, target) || mounted.has(resolve(target))) continue;
     const device = source.replace(
       /^([A-Z]+)="?([^"]*)"?$/,
       (_all, tag: string, value: string) => `/dev/disk/by-${tag.toLowerCase()}/${value}`,
     );
-    // The source of a bind mount is a directory.
-    if (!device.startsWith('/dev/')) return device.startsWith('/') ? explainClosedVolumes() : undefined;
-    if (!existsSync(device)) return explainClosedVolumes(device);
+    // The source of a bind mount is a directory, and that of ZFS a dataset.
+    if (type === 'zfs' || options.includes('bind'))
+      return (await explainDataset(source, run)) ?? explainClosedVolumes();
+    if (!device.startsWith('/dev/')) continue;
+    if (!existsSync(device)) return (await explainClosedDevice(device)) ?? explainClosedVolumes();
     if ((await readEncryption([device], run)) === 'Encrypted')
       return `${device} is open, but not yet mounted at ${target}`;
   }
@@ -78,28 +89,24 @@ async function explainMount(path: string, run: RunProgram): Promise<string | und
 
 async function explainDataset(place: string, run: RunProgram): Promise<string | undefined> {
   if (!existsSync('/sys/module/zfs')) return undefined;
-  const args = [
-    'list',
-    '-H',
-    '-t',
-    'filesystem',
-    '-o',
-    'name,mountpoint,keystatus,encryptionroot,canmount,mounted',
-  ];
+  const args = ['list', '-H', '-t', 'filesystem', '-o', 'name,mountpoint,keystatus,encryptionroot,canmount'];
+  const mounted = await listMountPoints();
   for (const line of (await run('zfs', args, commandMs).catch(() => '')).split('\n')) {
-    const [name = '', target = '', key, root = '', canMount, mounted] = line.split('\t');
+    const [name = '', target = '', key, root = '', canMount] = line.split('\t');
     const isMissing =
-      target.startsWith('/') &&
-      target !== '/' &&
-      isAtOrBelow(place, target) &&
-      canMount !== 'off' &&
-      mounted === 'no';
+      target.startsWith('/') && isAtOrBelow(place, target) && canMount !== 'off' && !mounted.has(target);
     if (key === 'unavailable' && (isMissing || name === place))
       return `the ZFS key is not loaded; run "zfs load-key ${root}"`;
     if (key === 'available' && isMissing)
       return `its ZFS key is loaded, but it is not mounted; run "zfs mount ${name}"`;
   }
   return undefined;
+}
+
+async function listMountPoints(): Promise<ReadonlySet<string>> {
+  return new Set(
+    (await readMounts()).filter(({ type }) => type !== 'autofs').map(({ directory }) => directory),
+  );
 }
 
 async function readTable(file: string): Promise<readonly (readonly string[])[]> {

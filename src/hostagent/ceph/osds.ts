@@ -3,8 +3,7 @@ import { mkdir, readlink, rm, symlink } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { CephDisk } from '../../api/generated/ceph-disk.ts';
 import { encodeCephKey } from '../../api/storage/ceph.ts';
-import { explainClosedVolumes } from '../../base/encryption/explain-lock.ts';
-import { isThere } from '../../base/is-there.ts';
+import { explainClosedDevice } from '../../base/encryption/explain-lock.ts';
 import { replaceFile } from '../../base/replace-file.ts';
 import { uidOf } from '../agent-tools.ts';
 import { isBusy, listDevices, readOsdLabel, wipeDisk } from '../disk/block-devices.ts';
@@ -136,7 +135,7 @@ async function requireDisk(
 }
 
 async function refuseLockedDisk(path: string): Promise<void> {
-  const cause = (await isThere(path)) ? undefined : await explainClosedVolumes(path);
+  const cause = await explainClosedDevice(path);
   if (cause !== undefined) throw new HostError('Unavailable', `${path} is locked: ${cause}`);
 }
 

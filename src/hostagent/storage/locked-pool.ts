@@ -33,9 +33,11 @@ export async function explainUnavailable(
   if (encryption === undefined || isSharedDriver(driver.name) || isHostError(error, 'Timeout')) return plain;
   const refusal = await refuseLockedPool(encryption, pool, signal).catch((other: unknown) => other);
   if (isHostError(refusal, 'Unavailable')) return refusal;
-  // A volume group or a zpool has no path that leads to its disks.
-  const closed = pool.source.startsWith('/') ? undefined : await explainClosedVolumes();
+  // A missing volume group, zpool or logical volume has no path that leads to its disks.
+  const closed = /^\/(?!dev\/)/.test(pool.source) ? undefined : await explainClosedVolumes();
   return closed === undefined
     ? plain
-    : new HostError('Unavailable', `pool ${pool.name} seems to be locked: ${closed}`, { cause: error });
+    : new HostError('Unavailable', `pool ${pool.name} is unavailable, and may be locked: ${closed}`, {
+        cause: error,
+      });
 }

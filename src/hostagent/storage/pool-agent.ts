@@ -68,6 +68,8 @@ export function createPoolAgent(deps: PoolAgentDeps): Reconcile {
     isUsedHere: (stored) => waitsForGuests(stored, deps.memberName),
     create: (stored, record, signal) => reconcilePool({ ...deps, opened }, stored, record, signal),
     async tearDown(name, record, signal) {
+      if (!isSharedDriver(record.driver) && record.isBeingMade !== true)
+        await refuseLockedPool(deps.encryption, { ...record, name }, signal);
       if (!(await mayTouch(deps.paths, locatePool(deps.drivers, name, record), record, signal)))
         return deps.paths?.releasePool(name);
       if (isSharedDriver(record.driver) && record.isBeingMade !== true)

@@ -121,6 +121,11 @@ describe('long: a host in QEMU with LUKS, Clevis and Tang', function () {
     for (const command of ['muster doctor', 'muster init --preseed /dev/null'])
       assert.match(await host.run(`! ${command} 2>&1`), reason);
     assert.equal(await host.run('ls -A /var/lib/muster'), '');
+    // By default, systemd gives up on the device after 90 s.
+    assert.match(
+      await host.run('systemctl show -P JobRunningTimeoutUSec dev-mapper-muster.device'),
+      /infinity/,
+    );
     startTang();
     await untilServing();
     await host.run('systemctl is-active muster-shutdown');

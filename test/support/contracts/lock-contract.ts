@@ -6,7 +6,7 @@ import { labelFormats, type BackupLabel } from '../../../src/backup/backup-index
 import type { BackupStore, BucketAccess } from '../../../src/backup/backup-store.ts';
 import { nameBackup } from '../../../src/backup/catalog.ts';
 import { lockBackups, requireVersions, type LockOrder } from '../../../src/backup/lock/lock-backups.ts';
-import { listWithLocked } from '../../../src/backup/lock/locked-backups.ts';
+import { listWithLocked, findExpiredBackup } from '../../../src/backup/lock/locked-backups.ts';
 import { openPlacedBackup } from '../../../src/backup/open-place.ts';
 import { runBackup } from '../../../src/backup/run-backup.ts';
 import { openS3Store } from '../../../src/backup/s3-store.ts';
@@ -57,7 +57,16 @@ export async function lockBackup(backupStore: BackupStore, label: BackupLabel, o
   };
   const watched = { ...backupStore, versions: { ...versions, lock } };
   const nowMs = await versions.requireObjectLock(signal);
-  const order = { backupStore: watched, label, lockDays: 1, previous: undefined, nowMs, report, ...own };
+  const order = {
+    backupStore: watched,
+    label,
+    lockDays: 1,
+    retention: { keep: 1 },
+    previous: undefined,
+    nowMs,
+    report,
+    ...own,
+  };
   return { ...(await lockBackups(order, signal)), paths };
 }
 
@@ -100,12 +109,27 @@ export function describeLocks(server: () => { readonly plain: string; readonly a
     );
 
     await delay(Math.max(0, Date.parse(old.lockedUntil) + 1_500 - Date.now()));
+    assert.equal((await findExpiredBackup(backupStore, first.id, signal))?.label.id, first.id);
     const kept = await deleteAllVersions(place, access);
     assert.deepEqual(
       kept.toSorted(),
       [...extended.paths, ...paths].map((path) => `site (1)/${path}`).toSorted(),
     );
     for (const label of [second, third]) assert.equal(await readBackup(backupStore, label), 'same');
+  });
+
+  it('extends the locks of a retained backup that someone else has deleted', async () => {
+    const { backupStore } = await open('deleted');
+    const first = await writeBackup(backupStore, 'first', { format: labelFormats.Full });
+    const { versionList: previous } = await lockBackup(backupStore, first);
+    await backupStore.remove(first.id, 'backup.json', signal);
+    const second = await writeBackup(backupStore, 'second', { format: labelFormats.Full });
+    const { paths } = await lockBackup(backupStore, second, {
+      previous,
+      lockDays: 4,
+      retention: { keep: 2 },
+    });
+    assert(paths.includes(`${first.id}/backup.json`) && paths.includes(`${first.id}/store.tar`));
   });
 
   it('accepts locks that are longer than its period', async () => {
