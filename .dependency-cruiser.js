@@ -114,6 +114,7 @@ export default {
           '^src/hostagent/exec/',
           '^src/consensus/engine/',
           '^src/base/open-editor.ts$',
+          '^src/base/run-local-program.ts$',
           '^src/backup/jail.ts$',
           '^src/backup/restic/launch-restic.ts$',
           '^src/cli/',

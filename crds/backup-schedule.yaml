@@ -303,10 +303,14 @@ spec:
                 versionList:
                   description: The newest locked list of the object versions that the retained backups need.
                   type: object
-                  required: [path, versionID]
+                  required: [to, path, versionID]
                   properties:
+                    to:
+                      description: The destination that has it.
+                      type: string
+                      x-muster-ref: none
                     path:
-                      description: Its path below spec.to.
+                      description: Its path in that destination.
                       type: string
                       x-muster-ref: none
                     versionID:

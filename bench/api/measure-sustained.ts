@@ -66,7 +66,7 @@ async function waitUntilReconciled(cluster: BenchCluster): Promise<number> {
   const logger = createLogger({ level: 'silent', name: 'bench' });
   const informer = createInformer(instances, { clusterApi, clock: systemClock, random: Math.random, logger });
   informer.start(stack.adopt(new AbortController(), (one) => one.abort()).signal);
-  for (const signal = AbortSignal.timeout(15 * 60_000); ; await delay(500, undefined, { signal })) {
+  for (const signal = AbortSignal.timeout(15 * 60_000); ; await delay(500, 'retry', { signal })) {
     const all = informer.list();
     if (all.length > 0 && all.every(({ status }) => status?.conditions !== undefined)) return all.length;
   }

@@ -63,8 +63,10 @@ async function measureFrequentCopies(site: Site, name: string): Promise<void> {
   await waitForCopy(site, name, 'n2', 2);
   let oldestMs = 0;
   const watchAge = async (): Promise<void> => {
-    for (const endMs = Date.now() + loadMs; Date.now() < endMs; await sleep(250))
+    for (const endMs = Date.now() + loadMs; Date.now() < endMs;) {
       oldestMs = Math.max(oldestMs, Date.now() - Date.parse((await readStandby(site, name))?.copy?.at ?? ''));
+      await sleep(250);
+    }
   };
   record(
     `${name}: a minute of standby copies`,

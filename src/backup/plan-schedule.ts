@@ -16,7 +16,7 @@ type Running = NonNullable<BackupScheduleStatus['running']>;
 
 export interface FinishedRun extends TakenBackup {
   /** Present if the schedule locks its backups. */
-  readonly lock?: Error | LockStatus;
+  readonly lock?: Error | (LockStatus & { readonly to: string });
 }
 
 const maxNamed = 20;
@@ -74,7 +74,7 @@ export function reportRun(
   const missing = [...(lock instanceof Error ? [`its lock: ${lock.message}`] : []), ...listMissing(index)];
   // The date is about the newest backup too, so it goes if that one is not locked.
   status.lockedUntil = lock instanceof Error ? undefined : lock?.lockedUntil;
-  if (!(lock instanceof Error)) status.versionList = lock?.versionList;
+  if (!(lock instanceof Error)) status.versionList = lock && { ...lock.versionList, to: lock.to };
   const locked = status.lockedUntil === undefined ? '' : `; locked until ${status.lockedUntil}`;
   const added = addedBytes === undefined ? '' : `of which ${humanizeBytes(addedBytes)} were new, `;
   const held = `the store and ${index.items.length} disks and images, ${humanizeBytes(sizeBytes)}, ${added}read back and verified${locked}${describeReading(outcome)}`;
@@ -141,6 +141,10 @@ function complete(
   nowMs: number,
 ): BackupScheduleStatus {
   const { schedule = '', suspend = false } = spec;
+  if ((status.versionList?.to ?? spec.to) !== spec.to) {
+    status.lockedUntil = undefined;
+    status.versionList = undefined;
+  }
   const isDue = parseSchedule(schedule, metadata.uid ?? '');
   const after = (ms: number | undefined) =>
     ms === undefined || schedule === '' ? undefined : findDueMs(isDue, ms, 1);

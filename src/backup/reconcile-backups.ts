@@ -142,7 +142,14 @@ async function run(
     previous: status?.versionList,
     report: notify,
   };
-  return { ...taken, lock: await tryLocking(deps, order, signal) };
+  const lock = await tryLocking(deps, order, signal);
+  const warning = lock instanceof Error ? undefined : lock.warning;
+  if (warning !== undefined) warn('BackupsTampered', warning);
+  return {
+    ...taken,
+    lock: lock instanceof Error ? lock : { ...lock, to: spec.to },
+    warning: warning ?? taken.warning,
+  };
 }
 
 async function tryLocking(

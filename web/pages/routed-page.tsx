@@ -18,10 +18,10 @@ import { Card, PageHead, Tabs } from '../widgets/parts.tsx';
 import { AccountPage } from './account-page.tsx';
 import { ClusterPage, ProblemsPage } from './cluster-page.tsx';
 
-const WhoMay = lazy(async () => (await import('../lazy-views.ts')).WhoMay);
+const WhoMay = lazy(async () => (await import('./lazy-pages.ts')).WhoMay);
 const NewObject = lazy(async () => (await import('../editor/new-object.tsx')).NewObject);
-const AuditPage = lazy(async () => (await import('../lazy-views.ts')).AuditPage);
-const BackupsPage = lazy(async () => (await import('../lazy-views.ts')).BackupsPage);
+const AuditPage = lazy(async () => (await import('./lazy-pages.ts')).AuditPage);
+const BackupsPage = lazy(async () => (await import('./lazy-pages.ts')).BackupsPage);
 const ApplyPage = lazy(async () => (await import('../editor/apply-page.tsx')).ApplyPage);
 
 export function currentRoute(): Route {

@@ -55,7 +55,7 @@ const list = (view: View): Place => ({ label: titleOf(view), href: linkToList(vi
 const page = (label: string, path: string): Place => ({ label, href: linkToPage(path) });
 const number = (title: string, path: string) => fieldColumn(title, path, { width: 6.5, isNumber: true });
 
-const SetCards = lazy(async () => (await import('../lazy-views.ts')).SetCards);
+const SetCards = lazy(async () => (await import('./lazy-views.ts')).SetCards);
 const instanceSetView: View<InstanceSet> = {
   resource: kinds.instanceSets,
   loses: 'the instances of the set and their disks',

@@ -63,11 +63,15 @@ export function describeLockPeriod(lockDays: number): string {
 
 /** Returns how the backups of a schedule with `lockDays` lack that protection. */
 export function findLockGap({ spec, status }: BackupSchedule, nowMs: number): string | undefined {
-  const { lastRun, lockedUntil, nextRunAt = '', running } = status ?? {};
-  if (spec.lockDays === undefined || lastRun === undefined) return undefined;
+  const { lastComplete, lastRun, lockedUntil, nextRunAt, running } = status ?? {};
+  const hasBackup = lastComplete !== undefined || ['Complete', 'Partial'].includes(lastRun?.state ?? '');
+  if (spec.lockDays === undefined || !hasBackup) return undefined;
   if (lockedUntil === undefined) return 'its newest backup is not locked';
   if (Date.parse(lockedUntil) < nowMs) return `its locks ended at ${lockedUntil}`;
-  const endsEarly = running === undefined && Date.parse(lockedUntil) < Date.parse(nextRunAt);
+  const isScheduled = (spec.schedule ?? '') !== '';
+  const endsEarly =
+    running === undefined &&
+    (nextRunAt === undefined ? isScheduled : Date.parse(lockedUntil) < Date.parse(nextRunAt));
   return endsEarly ? `its locks end at ${lockedUntil}, before its next run` : undefined;
 }
 

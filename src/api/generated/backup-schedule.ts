@@ -187,7 +187,11 @@ export interface BackupScheduleStatus {
  */
 export interface BackupScheduleStatusVersionList {
   /**
-   * Its path below spec.to.
+   * The destination that has it.
+   */
+  to: string;
+  /**
+   * Its path in that destination.
    */
   path: string;
   /**

@@ -1,10 +1,9 @@
 import { basename } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
-import { from, lastValueFrom, mergeMap, toArray } from 'rxjs';
 import { findLongestLockDays } from '../../api/cluster/backup.ts';
 import { formatTimestamp } from '../../api/formats/timestamp.ts';
-import type { BackupScheduleStatus } from '../../api/generated/backup-schedule.ts';
 import { compareText } from '../../base/compare-text.ts';
+import { mapConcurrently } from '../../runtime/map-concurrently.ts';
 import type { BackupLabel } from '../backup-index.ts';
 import type { BackupStore, FileVersion, VersionRef, VersionedStore } from '../backup-store.ts';
 import { listBackups, listSiblings } from '../catalog.ts';
@@ -19,9 +18,14 @@ import {
   readListedBackups,
   readListedFiles,
   writeList,
+  findTampering,
 } from './version-list.ts';
 
-export type LockStatus = Required<Pick<BackupScheduleStatus, 'lockedUntil' | 'versionList'>>;
+export interface LockStatus {
+  readonly lockedUntil: string;
+  readonly versionList: { readonly path: string; readonly versionID: string };
+  readonly warning: string | undefined;
+}
 
 export interface LockOrder {
   readonly backupStore: BackupStore;
@@ -30,7 +34,7 @@ export interface LockOrder {
   readonly lockDays: number;
   readonly retention: Retention;
   /** Taken from the cluster, not from the bucket, where a false list could claim that everything is locked. */
-  readonly previous: BackupScheduleStatus['versionList'];
+  readonly previous: LockStatus['versionList'] | undefined;
   /** The server's time, because a lock that a wrong clock has set cannot be undone. */
   readonly nowMs: number;
   readonly report: (progress: string) => Promise<void>;
@@ -58,6 +62,8 @@ export async function lockBackups(order: LockOrder, signal: AbortSignal): Promis
   }
   const known = lastList && (await readListedFiles(versions, lastList, signal));
   const files = await extendLocks(order, chooseVersions(found.flat(), known ?? [], label.repository), signal);
+  if (!files.some((file) => file.path === `${label.id}/backup.json`))
+    throw new Error('the backup was deleted before it was locked');
 
   const path = await writeList(backupStore, label.id, { backups, files }, signal);
   const lists = await findLists(versions, signal);
@@ -67,7 +73,11 @@ export async function lockBackups(order: LockOrder, signal: AbortSignal): Promis
   await versions.lock(list, list.untilMs, signal);
   for (const old of lists.filter(({ isCurrent, untilMs }) => isCurrent && untilMs < nowMs))
     await backupStore.remove(listDirectory, basename(old.path), signal);
-  return { lockedUntil: formatTimestamp(list.untilMs), versionList: { path, versionID: list.versionId } };
+  return {
+    lockedUntil: formatTimestamp(list.untilMs),
+    versionList: { path, versionID: list.versionId },
+    warning: findTampering(lists.filter(({ untilMs }) => untilMs > nowMs)),
+  };
 }
 
 /** Includes the backups that the retention rules keep, although someone else has deleted them since the last list. */
@@ -99,7 +109,7 @@ async function extendLocks(
     await report(`locking: ${index} of ${due.length} objects`);
     return { ...file, untilMs: await requireVersions(backupStore).lock(file, targetMs, signal) };
   };
-  const extended = await lastValueFrom(from(due).pipe(mergeMap(lock, parallelRequests), toArray()));
+  const extended = await mapConcurrently(due, parallelRequests, lock);
   return [...files.filter((file) => !isDue(file)), ...extended];
 }
 

@@ -1,10 +1,10 @@
 // Anyone with the bucket's credentials can add lists and backups, but cannot backdate them. So a backup is always read through
 // the oldest list that has it and is still locked.
-import { from, lastValueFrom, mergeMap, toArray } from 'rxjs';
 import { formatTimestamp } from '../../api/formats/timestamp.ts';
 import { systemClock } from '../../base/clock.ts';
 import { compareText } from '../../base/compare-text.ts';
 import { describeError } from '../../base/describe-error.ts';
+import { mapConcurrently } from '../../runtime/map-concurrently.ts';
 import type { BackupLabel } from '../backup-index.ts';
 import type { BackupStore, VersionedStore } from '../backup-store.ts';
 import { findStartMs, listBackups } from '../catalog.ts';
@@ -16,6 +16,7 @@ import {
   readListedBackups,
   readListedFiles,
   viewVersions,
+  findTampering,
 } from './version-list.ts';
 
 export interface ListedBackup extends BackupLabel {
@@ -61,9 +62,7 @@ export async function listWithLocked(
     };
   const read = async (list: StoredList) =>
     [list, await readListedBackups(versions, list, signal).catch(skip(list.path))] as const;
-  const contents = new Map(
-    await lastValueFrom(from(lists).pipe(mergeMap(read, parallelRequests), toArray())),
-  );
+  const contents = new Map(await mapConcurrently(lists, parallelRequests, read));
   const locked = new Map<string, ListedBackup>();
   for (const list of lists)
     for (const label of contents.get(list) ?? [])
@@ -76,7 +75,7 @@ export async function listWithLocked(
     ...locked.values(),
     ...current.filter(({ id }) => !locked.has(id)).map(withoutLock),
   ].toSorted((a, b) => compareText(b.startedAt, a.startedAt));
-  return { backups, suspicion: findSuspicion(lists, backups) };
+  return { backups, suspicion: findTampering(lists) ?? findUnlockedNewest(backups) };
 }
 
 /** Returns undefined if the backup is not locked. Reads nothing that was written after its list. */
@@ -151,11 +150,9 @@ function withoutLock({ lockedAt: _at, lockedUntil: _until, ...label }: ListedBac
   return label;
 }
 
-function findSuspicion(lists: readonly StoredList[], backups: readonly ListedBackup[]): string | undefined {
-  if (lists.some(({ isCurrent }) => !isCurrent))
-    return 'someone has deleted or overwritten locked objects in this bucket';
+function findUnlockedNewest(backups: readonly ListedBackup[]): string | undefined {
   const newest = backups.find(({ state }) => state !== 'Unfinished');
   return newest !== undefined && newest.lockedAt === undefined
-    ? `the newest backup, ${newest.id}, is not locked, although older ones are`
+    ? `the newest backup, ${newest.id}, is not locked, or not yet, although older ones are`
     : undefined;
 }

@@ -45,6 +45,13 @@ export async function findLists(
   );
 }
 
+/** Muster deletes a list only after it has expired. */
+export function findTampering(locked: readonly StoredList[]): string | undefined {
+  return locked.every(({ isCurrent }) => isCurrent)
+    ? undefined
+    : 'someone has deleted or overwritten locked objects in this bucket';
+}
+
 /** Returns its path. The name has the date, so that an expired list need not be read. */
 export async function writeList(
   backupStore: BackupStore,

@@ -1,6 +1,6 @@
 import { mebibyte } from '../../base/sizes.ts';
 import type { ByteRange, Chunks } from '../backup-store.ts';
-import { type RepositoryFile, RepositoryFiles } from './repository-files.ts';
+import type { RepositoryFile, RepositoryFiles } from './repository-files.ts';
 
 interface Part {
   readonly name: string;

@@ -5,7 +5,7 @@ import { resolve } from 'node:path';
 import type { RunProgram } from '../lxcfs.ts';
 import { OperatorError } from '../operator-error.ts';
 import { isAtOrBelow, readMounts, unescapeWord } from '../read-mounts.ts';
-import { runLocalProgram } from '../run-local-program.ts';
+import { createLocalRunner } from '../run-local-program.ts';
 import { readEncryption } from './read-encryption.ts';
 
 const commandMs = 10_000;
@@ -59,7 +59,7 @@ async function listClosedVolumes(): Promise<readonly string[]> {
 /** Returns a sentence about a locked data directory. */
 export async function explainLockedDataDir(directory: string): Promise<string | undefined> {
   if (process.platform !== 'linux' || existsSync(resolve(directory, 'config.json'))) return undefined;
-  const cause = await explainLock(resolve(directory), runLocalProgram);
+  const cause = await explainLock(resolve(directory), createLocalRunner());
   return cause && `${directory} is locked: ${cause}`;
 }
 

@@ -54,7 +54,7 @@ function evaluateLock(schedule: BackupSchedule, nowMs: number): readonly Finding
       bad(
         `backup ${name}`,
         gap,
-        `run "muster backup run ${name}", and keep lockDays above the time between runs`,
+        `keep lockDays above the time between runs, fix any failure, then run: muster backup run ${name}`,
       ),
     ];
   return Date.parse(lockedUntil ?? '') > nowMs

@@ -7,7 +7,7 @@ import { readHostSettings } from '../../base/host-checks/read-host-settings.ts';
 import { isThere } from '../../base/is-there.ts';
 import { findLxcfsDirectory } from '../../base/lxcfs.ts';
 import { makeDirectory } from '../../base/make-directory.ts';
-import { runLocalProgram } from '../../base/run-local-program.ts';
+import { createLocalRunner } from '../../base/run-local-program.ts';
 import type { HostReading } from './evaluate-host.ts';
 import { findMissingPrivileges } from './probe-privileges.ts';
 
@@ -55,7 +55,7 @@ export async function readHost(dataDir: string): Promise<HostReading> {
 }
 
 export function readLocalSettings(dataDir: string): Promise<HostSettings> {
-  return readHostSettings(dataDir, findLxcfsDirectory(process.env), runLocalProgram);
+  return readHostSettings(dataDir, findLxcfsDirectory(process.env), createLocalRunner(process.env['PATH']));
 }
 
 async function findMissing(wanted: typeof programs): Promise<readonly string[]> {

@@ -132,7 +132,7 @@ function addSettings(command: Command): Command {
     .option('--keep-monthly <count>', 'also keep the newest backup of this many months', readPeriods)
     .option(
       '--lock-days <days>',
-      'lock the backups in S3 for this many days; a lock cannot be shortened',
+      'lock the backups in S3 for this many days, or "" for none; a lock cannot be shortened',
       readCount(maxLockDays),
     )
     .option('--namespaces <names>', 'back up only these namespaces, separated by commas')

@@ -44,8 +44,10 @@ export async function savePieces(order: PiecesOrder, transfer: Transfer): Promis
   const history = new DiskHistory(order.workDirectory, `${series}-${sha256Hex(volume).slice(0, 24)}`);
   const run = randomBytes(8).toString('hex');
   await using _ = await history.begin(run);
-  const readWhole = (cause: string): undefined =>
-    void warn({ reason: 'DiskReadWhole', message: `all of it is read, because ${cause}` });
+  const readWhole = (cause: string): StoredFile | undefined => {
+    warn({ reason: 'DiskReadWhole', message: `all of it is read, because ${cause}` });
+    return undefined;
+  };
 
   const last = await chooseParent(order, await history.read(), history.pathOf(run, 'changes'), transfer);
   if (last instanceof Error) return readWhole(`its pool does not list its changes: ${describeError(last)}`);

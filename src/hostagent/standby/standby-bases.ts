@@ -1,6 +1,5 @@
 // A standby copy is the base of a move to its member, and the disk that a move leaves behind is the base of the way back.
 import type { Instance } from '../../api/generated/instance.ts';
-import { isDeleting } from '../../reconcilers/finalizers.ts';
 import { ownerOfVolume } from '../instance/names.ts';
 import type { RecordStore } from '../record-store.ts';
 import type { StorageStep } from '../storage/driver.ts';
@@ -48,7 +47,7 @@ export function listSlots(disk: StandbyDisk, serial: number): readonly string[] 
 /** Whether the instance, or its next standby copy, may soon come to the member that it has left. */
 export function mayComeBack(instance: Instance | undefined, memberName: string, sinceMs: number): boolean {
   const { evacuation, member, move, standby } = instance?.status ?? {};
-  if (instance?.spec.standby === undefined || isDeleting(instance.metadata)) return false;
+  if (instance?.spec.standby === undefined || instance.metadata.deletionTimestamp !== undefined) return false;
   if (move?.from === memberName || move?.to === memberName) return true;
   if (member === memberName || sinceMs > keptMs) return false;
   const isUnassigned = standby === undefined || standby.member === member;

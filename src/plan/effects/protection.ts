@@ -159,7 +159,7 @@ function followLocks(scenario: Scenario): void {
     const days = after?.spec.lockDays ?? 0;
     const schedule = after ?? before;
     if (schedule === undefined || days === former) continue;
-    const weaker = days === 0 ? 'its locks are no longer extended' : `new locks last only ${days} days`;
+    const weaker = days === 0 ? 'its locks are no longer extended' : `lockDays drops to ${days}`;
     noteRisk(
       scenario,
       schedule,

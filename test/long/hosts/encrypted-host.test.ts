@@ -18,6 +18,12 @@ const packages = [
   ...(suite === 'bookworm' ? [] : ['systemd-cryptsetup']),
 ];
 
+// The disk is a loop file, so that one search covers it and the plain root file system.
+const diskScript = `
+truncate -s 6G /luks.img
+printf '[Service]\\nType=oneshot\\nExecStart=losetup %s /luks.img\\n[Install]\\nWantedBy=multi-user.target\\n' "$DISK" >/etc/systemd/system/disk.service
+systemctl enable --now disk.service`;
+
 describe('long: a host in QEMU with LUKS, Clevis and Tang', function () {
   this.timeout(4 * stepMs);
   this.bail(true); // each case continues from the previous one
@@ -66,11 +72,8 @@ describe('long: a host in QEMU with LUKS, Clevis and Tang', function () {
       'mkdir "$0"; jose jwk gen -i \'{"alg":"ECMR"}\' -o "$0/a.jwk"; jose jwk gen -i \'{"alg":"ES512"}\' -o "$0/b.jwk"; jose jwk thp -a S256 -i "$0/b.jwk"';
     const thumbprint = (await runCommand('sh', ['-ec', script, keys])).trim();
     startTang();
-    // The disk is a file, so that one search covers it and the plain root file system.
-    const variables = `DISK=/luks.img PASSPHRASE=recovery TANG=http://${gatewayAddress}:7500 THUMBPRINT=${thumbprint}`;
-    await host.run(
-      [variables, 'truncate -s 6G "$DISK"', ...(await listCommands('Use LUKS with Tang'))].join('\n'),
-    );
+    const variables = `DISK=/dev/loop7 PASSPHRASE=recovery TANG=http://${gatewayAddress}:7500 THUMBPRINT=${thumbprint}`;
+    await host.run([variables, diskScript, ...(await listCommands('Use LUKS with Tang'))].join('\n'));
     const preseed = {
       config: { 'core.https_address': `${hostAddress}:8443` },
       cluster: { enabled: true, server_name: 'host1' },

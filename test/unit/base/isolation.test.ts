@@ -40,7 +40,7 @@ const exempt = {
     'membership/links/ask-member.ts',
     'membership/links/pass-on.ts',
   ],
-  'runs only in a command': ['base/open-editor.ts'],
+  'runs only in a command': ['base/open-editor.ts', 'base/run-local-program.ts'],
 };
 
 describe('base/isolation', () => {

@@ -73,6 +73,7 @@ const harmless: Readonly<Record<string, string>> = {
   'apiserver/subresources/certificate.ts': again,
   'backup/capture/capture-group.ts': stamp,
   'backup/points/reconcile-points.ts': stamp,
+  'backup/s3-sign.ts': stamp,
   'controllers/ceph.ts': pace,
   'controllers/healing/standby.ts': pace,
   'controllers/instance-set.ts': pace,

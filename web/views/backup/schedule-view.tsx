@@ -9,7 +9,7 @@ import type { Action, View } from '../../objects/view.ts';
 import { lazy } from '../../widgets/lazy.tsx';
 import { report } from '../../widgets/toasts.tsx';
 
-const ScheduleCards = lazy(async () => (await import('../../lazy-views.ts')).ScheduleCards);
+const ScheduleCards = lazy(async () => (await import('../lazy-views.ts')).ScheduleCards);
 
 function requesting(label: string, icon: IconNode, specFor: (run: string) => object): Action<BackupSchedule> {
   return {

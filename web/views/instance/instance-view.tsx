@@ -27,7 +27,7 @@ import { copyActions } from './copy-actions.ts';
 import { powerActions, whyNotRunning } from './power-actions.ts';
 import { diskActions } from './disk-actions.ts';
 
-const Files = lazy(async () => (await import('../../lazy-views.ts')).Files);
+const Files = lazy(async () => (await import('../lazy-views.ts')).Files);
 
 const subresources = { shell: 'exec', console: 'console', screen: 'console', log: 'log' } as const;
 

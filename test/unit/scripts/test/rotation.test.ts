@@ -11,7 +11,7 @@ import {
 
 const build = (name: string, given: Partial<Candidate> = {}, level: Partial<Level> = {}): Candidate => ({
   run: { name, level: { name: 'long', what: '', timeoutMs: 1, isLong: true, ...level }, files: [] },
-  seconds: 60,
+  seconds: 25,
   isChanged: false,
   passedAt: '2026-02-01T00:00Z',
   ...given,

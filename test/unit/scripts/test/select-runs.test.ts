@@ -18,7 +18,12 @@ const select = (request: Partial<Parameters<typeof selectRuns>[0]>) =>
     { suite: 'basic', words: [], failed: false, lanes: 6, minutes: undefined, ...request },
     {
       runs,
-      describe: (run) => ({ run, seconds: 200, isChanged: run.name === changed, passedAt: undefined }),
+      describe: (run) => ({
+        run,
+        seconds: run.name === changed ? 100 : 200,
+        isChanged: run.name === changed,
+        passedAt: undefined,
+      }),
       failedNames: ['fuzz', 'unit', 'removed'],
       cpus: 2,
     },

@@ -1,0 +1,4 @@
+// These load as one part. Each further part would split the first load into more files, which compress worse.
+export { AuditPage } from './audit-page.tsx';
+export { BackupsPage } from './backups-page.tsx';
+export { WhoMay } from './who-may-page.tsx';
