@@ -186,6 +186,19 @@ describe('cluster: what earlier commits have stored', function () {
     await expectInstanceFiles();
   });
 
+  it('verifies muster-cluster-backup/3, and reads a file from its pieces', async () => {
+    const backup = '"$PWD/backups" --key-file 3c7ef376/backup.key';
+    await host.run(`
+      tar -xf 3c7ef376/cluster-backup.tar.xz
+      grep -q muster-cluster-backup/3 backups/*/backup.json
+      muster backup verify ${backup}
+      muster backup file pull ${backup} --volume pieces/large large`);
+    assert.equal(
+      await host.run("head -c 5 large; tail -c 3 large; stat -c ' %s' large"),
+      `startend ${9 * 1024 ** 2 + 3}\n`,
+    );
+  });
+
   for (const [version, commit] of [
     [1, '3e5d5bdf'],
     [2, '8df33392'],

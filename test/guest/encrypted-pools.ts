@@ -39,7 +39,9 @@ describe('LUKS', () => {
     for (const source of [mapped, '/srv/vault/pool'])
       await assert.rejects(check(source), /pool p is locked: the encrypted volume vault is not open/);
     await check('/srv/vault-2');
-    run(`cryptsetup open --key-file /tmp/key ${first} vault`);
+    run(
+      `cryptsetup open --key-file /tmp/key ${first} vault; dd if=/dev/zero of=${mapped} bs=4M count=1 conv=fsync status=none`,
+    );
     await check(mapped);
     await assert.rejects(check('/srv/vault/pool'), /not yet mounted/);
   });

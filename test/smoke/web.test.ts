@@ -60,6 +60,8 @@ describe('smoke: a rollout on the web page', function () {
     'says that a new backup schedule never runs, and offers the lock only for a bucket',
     'backups',
     async (visit) => {
+      // The form checks each incomplete state with a dry run.
+      visit.expect(/status of 422/);
       await visit.click(visit.find('link', 'New schedule'));
       await visit.fill('Name', 'offsite');
       await visit.see(visit.find('main'), 'This schedule never runs by itself');
