@@ -188,12 +188,12 @@ async function checkRivals({ own, report, restore }: Job, wanted: SnapshotOf[]):
   await report('checking other restores', { restored: wanted });
   for (const other of await listAll(own, backupRestores)) {
     const { metadata, spec, status } = other;
-    const isInSameNamespace =
+    const isBeside =
       (spec.to?.namespace ?? spec.of?.namespace) === own.namespace && !isRestoreFinished(other);
     const shared = status?.restored?.find(({ kind, name }) =>
       wanted.some((one) => one.kind === kind && one.name === name),
     );
-    if (isInSameNamespace && shared !== undefined && metadata.uid !== restore.metadata.uid)
+    if (isBeside && shared !== undefined && metadata.uid !== restore.metadata.uid)
       throw new Error(
         `BackupRestore ${metadata.name} is restoring ${shared.name}; wait for it, or delete it`,
       );

@@ -134,11 +134,11 @@ export async function forwardRequest(
   }
 }
 
-/** Destroys a silent socket once `isForceRemoved`. The kernel of a hung member would keep the connection open forever. */
-function cutWhenSilent(socket: Socket, clock: Clock, isForceRemoved: () => boolean): () => void {
+/** Destroys a silent socket once `isAbandoned`. The kernel of a hung member would keep the connection open forever. */
+function cutWhenSilent(socket: Socket, clock: Clock, isAbandoned: () => boolean): () => void {
   let heardBytes = 0;
   const look = (): void => {
-    if (isForceRemoved() && socket.bytesRead === heardBytes) socket.destroy();
+    if (isAbandoned() && socket.bytesRead === heardBytes) socket.destroy();
     heardBytes = socket.bytesRead;
   };
   return repeat(clock, () => offlineLookMs, look);

@@ -51,7 +51,8 @@ describe('LUKS', () => {
       const driver = Object.values(guest.host.storage).find((one) => one.name === name) ?? assert.fail();
       for (const [source, expected] of [
         [mapped, 'Encrypted'],
-        [second, 'Plain'],
+        // Without udev, ZFS cannot partition a whole disk.
+        [name === 'zfs' ? '/tmp/plain.img' : second, 'Plain'],
       ] as const) {
         const { read, remove } = await createPool(driver, name, source);
         assert.equal(await read(), expected);
@@ -83,7 +84,7 @@ describe('LUKS', () => {
 
 describe('ZFS encryption', () => {
   it('encrypts what a pool receives, and locks the pool without its key', async () => {
-    run(`zpool create -f -m none tank ${second}; zfs create tank/open
+    run(`truncate -s 256M /tmp/tank; zpool create -m none tank /tmp/tank; zfs create tank/open
       zfs create -o encryption=on -o keyformat=raw -o keylocation=file:///tmp/key tank/secret`);
     const plain = await createPool(zfsOf(guest.host), 'open', 'tank/open', { takeOver: true });
     const secret = await createPool(zfsOf(guest.host), 'secret', 'tank/secret', { takeOver: true });

@@ -50,7 +50,7 @@ describe('a member with the kernel modules of Debian', function () {
       done
       ip netns exec lan sh -c 'echo 1 >/proc/sys/net/ipv4/conf/all/arp_ignore'`);
     lxc('network create office --type macvlan parent=wire0 vlan=10');
-    lxc('network attach office web eth1 eth1');
+    muster('network attach office web eth1');
     waitInside('ip link show eth1');
     const survey = `ip link set eth1 up
       for id in 10 20; do ip addr add 10.7.$id.5/24 dev eth1; ping -c1 -W3 10.7.$id.9 >/dev/null && echo yes || echo no; done`;

@@ -65,7 +65,7 @@ async function sendWave<Input>(
   await target.recover();
   const outcomes = await Promise.allSettled(wave.map((one) => send(one)));
   // What was done to the member explains the answers that are missing.
-  const harm = target.findSeverity();
+  const harm = target.findDamage();
   if (harm !== undefined) throw new Error(harm);
   for (const outcome of outcomes) if (outcome.status === 'rejected') throw outcome.reason;
 }

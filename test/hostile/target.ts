@@ -49,7 +49,7 @@ export interface Target extends AsyncDisposable {
   /** Starts the member again when an attack has ended it, and forgets what was seen until now. */
   recover(): Promise<void>;
   /** What the attacks since `recover` did to the member; undefined: nothing worth mentioning. */
-  findSeverity(): string | undefined;
+  findDamage(): string | undefined;
   /** As long as garbage is not collected it says little of a single input. */
   maxMegabytes(): number;
 }
@@ -170,7 +170,7 @@ export async function startTarget(): Promise<Target> {
       state.isHarmed = false;
       watch.pinger?.read();
     },
-    findSeverity() {
+    findDamage() {
       const harm = lookForHarm();
       state.isHarmed = harm !== undefined;
       return harm;

@@ -61,7 +61,7 @@ describe('smoke: a data directory and a pool on fscrypt', function () {
       Encrypted: /encryption/,
     };
     assert.match((await tryMuster(cluster(), ['doctor'])).stdout, expected[encryption]);
-    await runMuster(cluster(), ['volume', 'create', 'secret', 'rows']);
+    await runMuster(cluster(), ['volume', 'create', 'secret', 'rows', '--target', 'n1']);
   });
 
   it('creates no member in a locked data directory, and starts once it is unlocked', async () => {

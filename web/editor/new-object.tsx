@@ -32,7 +32,7 @@ export function NewObject({ resource }: { readonly resource: AnyResource }) {
     <div class="page">
       <PageHead title={`New ${spellWithin(resource.kind)}`} />
       {schema !== undefined && proposed !== undefined ? (
-        <CreateAction resource={resource} schema={schema} proposed={proposed} />
+        <CreateForm resource={resource} schema={schema} proposed={proposed} />
       ) : error === undefined ? (
         <Loading />
       ) : (
@@ -54,7 +54,7 @@ interface MakerProps {
   readonly proposed: KubernetesObject;
 }
 
-function CreateAction({ resource, schema, proposed }: MakerProps) {
+function CreateForm({ resource, schema, proposed }: MakerProps) {
   const first = useRef(proposed).current;
   // A separate draft per image and source instance, so that this link does not restore an unrelated draft.
   const id = useRef([first.metadata.namespace, readQuery('image'), readQuery('from')].join('/')).current;

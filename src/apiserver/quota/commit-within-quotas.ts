@@ -51,9 +51,7 @@ export async function commitWithinQuotas(
   }
   const first = evaluate(deps, counted);
   if (first.refusal === undefined && first.companions.length === 0) return commitWrite(deps, write, signal);
-  return deps.quotas.withVolumeLock(counted.place.namespace, () =>
-    commitCounted(deps, { write, counted }, signal),
-  );
+  return deps.quotas.serially(counted.place.namespace, () => commitCounted(deps, { write, counted }, signal));
 }
 
 async function commitCounted(

@@ -31,7 +31,7 @@ export interface Quotas {
   list(): Iterable<Quota>;
   readonly usage: UsageIndex;
   /** Serializes the counted writes of a namespace, which would otherwise conflict. */
-  withVolumeLock<T>(namespace: string, task: () => Promise<T>): Promise<T>;
+  serially<T>(namespace: string, task: () => Promise<T>): Promise<T>;
   close(): void;
 }
 
@@ -59,7 +59,7 @@ export function createQuotas(store: Store): Quotas {
     get usage() {
       return (usage ??= createUsageIndex(store));
     },
-    withVolumeLock: (namespace, task) => turns.run(namespace, task),
+    serially: (namespace, task) => turns.run(namespace, task),
     close() {
       close();
       usage?.close();

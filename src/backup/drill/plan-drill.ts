@@ -93,11 +93,11 @@ export function chooseSample(
   const failed = new Set(lastRun?.instances?.filter(({ passed }) => !passed).map(formatKey));
   const retested = sorted.filter((one) => failed.has(formatKey(one))).slice(0, maxRetested);
   const isLater = (one: Candidate): boolean => compareText(formatKey(one), cursor) > 0;
-  const withVolumeLock = [...sorted.filter(isLater), ...sorted.filter((one) => !isLater(one))]
+  const rotated = [...sorted.filter(isLater), ...sorted.filter((one) => !isLater(one))]
     .filter((one) => !retested.includes(one))
     .slice(0, spec.drill?.sample ?? 1);
-  const last = withVolumeLock.at(-1);
-  return { sample: [...retested, ...withVolumeLock], cursor: last === undefined ? cursor : formatKey(last) };
+  const last = rotated.at(-1);
+  return { sample: [...retested, ...rotated], cursor: last === undefined ? cursor : formatKey(last) };
 }
 
 /** Returns the ID of the newest backup that has disks, even if it is partial. */

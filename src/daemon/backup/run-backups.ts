@@ -37,7 +37,7 @@ export async function runBackups(deps: RunBackupsDeps, signal: AbortSignal): Pro
   };
   const own = { store, clusterId, memberName, version, clock };
   using clusterApi = createClusterApi(endpoint);
-  const withVolumeLock = oneAtATime();
+  const serially = oneAtATime();
   const trialDirectory = `dqlite.trying-as-${member === undefined ? 'leader' : 'member'}`;
   const backupDeps: BackupDeps = {
     clusterApi,
@@ -54,7 +54,7 @@ export async function runBackups(deps: RunBackupsDeps, signal: AbortSignal): Pro
     packStore: async (until) =>
       (await packStore({ ...own, authority: context.identity.authority }, until)).chunks,
     // Test loads of backups run one at a time in the same directory, so the next one removes the leftovers of a crash.
-    tryStore: (archive) => withVolumeLock(() => context.platform.tryStore(context, trialDirectory, archive)),
+    tryStore: (archive) => serially(() => context.platform.tryStore(context, trialDirectory, archive)),
   };
   const restoreDeps: RestoreDeps = {
     ...backupDeps,

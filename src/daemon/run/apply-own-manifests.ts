@@ -51,10 +51,10 @@ function createPublisher(
   clock: Clock,
 ): (source: string, findings: Findings, signal: AbortSignal) => Promise<void> {
   const bySource = new Map<string, Findings>();
-  const withVolumeLock = oneAtATime();
+  const serially = oneAtATime();
   let published: Findings | undefined;
   return (source, findings, signal) =>
-    withVolumeLock(async () => {
+    serially(async () => {
       const all = [...bySource.set(source, findings).values()];
       const merged = {
         problems: all.flatMap((one) => one.problems),

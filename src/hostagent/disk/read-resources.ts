@@ -37,7 +37,7 @@ export async function listDisks(host: Looker, signal: AbortSignal): Promise<read
     readOwners(host),
   ]);
   const osds = (await host.ceph?.listOsds()) ?? [];
-  const inspectPool = async ({
+  const inspectDisk = async ({
     path,
     ro,
   }: BlockDevice): Promise<Pick<HostDisk, 'content' | 'inUse' | 'osd'>> => {
@@ -52,7 +52,7 @@ export async function listDisks(host: Looker, signal: AbortSignal): Promise<read
   };
   const all = await Promise.all(
     devices.map(async (device): Promise<HostDisk> => {
-      const found = await inspectPool(device).catch((error: unknown) => ({
+      const found = await inspectDisk(device).catch((error: unknown) => ({
         inUse: `it cannot be read: ${describeError(error)}`,
       }));
       return { ...describe(device, links.get(await realpath(device.path)) ?? []), ...found };

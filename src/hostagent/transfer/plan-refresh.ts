@@ -17,8 +17,8 @@ export async function* listSuspectFiles(
   for await (const { path, parts } of groupByPath(lines)) {
     const ranges = parts.filter(({ start, end }) => end > start);
     const equal = ranges.filter(({ isEqual }) => isEqual && !isSampled());
-    const isExemptFromPruning = ranges.length === 0 ? !isSampled() : equal.length === ranges.length;
-    if (isExemptFromPruning && parts.every(({ isEqual }) => isEqual)) continue;
+    const isSkipped = ranges.length === 0 ? !isSampled() : equal.length === ranges.length;
+    if (isSkipped && parts.every(({ isEqual }) => isEqual)) continue;
     yield { path, equal: equal.toSorted((a, b) => a.start - b.start).map(({ start, end }) => [start, end]) };
   }
 }

@@ -15,7 +15,7 @@ export interface KubeconfigEditor {
 }
 
 export function createKubeconfigEditor(path: string): KubeconfigEditor {
-  const withVolumeLock = oneAtATime();
+  const serially = oneAtATime();
   async function editNow<T extends object>(
     change: (file: T) => Promise<T | undefined> | T | undefined,
   ): Promise<boolean> {
@@ -27,5 +27,5 @@ export function createKubeconfigEditor(path: string): KubeconfigEditor {
     return true;
   }
 
-  return { path, edit: (change) => withVolumeLock(() => editNow(change)) };
+  return { path, edit: (change) => serially(() => editNow(change)) };
 }

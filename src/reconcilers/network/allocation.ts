@@ -28,7 +28,7 @@ export function allocateSubnets(draft: Draft<Network>, deps: AllocationDeps): Ou
   const others = deps
     .listNetworks()
     .flatMap((one) => (one.metadata.name === metadata.name ? [] : claimsOf(one)));
-  abandonLostStorage(draft, others, deps);
+  releaseLostSubnets(draft, others, deps);
   const ipv4 = chooseIpv4(draft, others, deps);
   const ipv6 = chooseIpv6(draft);
   if (ipv4 === undefined) return exhausted;
@@ -47,7 +47,7 @@ export function allocateSubnets(draft: Draft<Network>, deps: AllocationDeps): Ou
  * Releases a subnet that another network has won. Two networks can get the same subnet if both are reconciled before
  * either write is seen.
  */
-function abandonLostStorage(
+function releaseLostSubnets(
   draft: Draft<Network>,
   others: readonly SubnetClaim[],
   deps: AllocationDeps,

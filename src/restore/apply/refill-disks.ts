@@ -40,14 +40,14 @@ const maxMessageLength = 400;
 export async function refillDisks(job: Job): Promise<string> {
   const { items = [] } = job.restore.spec;
   const entries = [...(job.restore.status?.items ?? [])];
-  const withVolumeLock = oneAtATime();
+  const serially = oneAtATime();
   const save = async (index: number, entry: Entry): Promise<void> => {
     const next = { ...entry, message: entry.message?.slice(0, maxMessageLength) };
     if (isDeepStrictEqual(entries[index], next)) return;
     entries[index] = next;
     const message = `${items[index]?.name ?? ''}: ${next.message ?? next.state}`;
     // This write is not cancellable, because an undo finds the disks that were offered through these entries.
-    await withVolumeLock(() => job.report(message, describeItems(job, entries), job.own.lasting));
+    await serially(() => job.report(message, describeItems(job, entries), job.own.lasting));
   };
   const client = { isGone: false };
   const active = new Set<Promise<void>>();

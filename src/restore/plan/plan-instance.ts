@@ -120,9 +120,9 @@ function adaptIdentity(facts: Facts, original: Instance, name: string, getProfil
     ({ metadata }) => metadata.namespace === original.metadata.namespace,
   );
   const living = findByIdentity(neighbors, identityOf(original.metadata));
-  const isInSameNamespace =
+  const isBeside =
     living === undefined ? others.some((one) => keyOf(one) === keyOf(original)) : keyOf(living) !== key;
-  if (isInSameNamespace) return withoutClaims(spec, getProfile);
+  if (isBeside) return withoutClaims(spec, getProfile);
   // Members of an earlier release ignore the annotation, and need the addresses in the spec.
   if (hasFeature(facts, 'keptMacAddresses')) return withoutTaken(spec, others);
   const hwaddrs = chooseHwaddrs(facts, original, name, getProfile);

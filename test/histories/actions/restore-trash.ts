@@ -6,13 +6,13 @@ import { restoreItem } from '../history/restore-item.ts';
 export const restoreTrash = defineAction({
   weight: 2,
   isAlways: true,
-  choose: (random) => ({ back: random.pick([1, 1, 2, 3]), isInSameNamespace: random.next() < 0.3 }),
-  async perform({ back, isInSameNamespace }, run) {
+  choose: (random) => ({ back: random.pick([1, 1, 2, 3]), isBeside: random.next() < 0.3 }),
+  async perform({ back, isBeside }, run) {
     const { observer } = run;
     const item = observer
       .list(trashItems)
       .filter(({ spec }) => spec.of.kind === 'Instance')
       .at(-back);
-    if (item !== undefined) await restoreItem(run, item, isInSameNamespace);
+    if (item !== undefined) await restoreItem(run, item, isBeside);
   },
 });

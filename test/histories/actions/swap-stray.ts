@@ -7,11 +7,11 @@ import { restoreItem } from '../history/restore-item.ts';
 export const swapStray = defineAction({
   weight: 1,
   closing: 0.6,
-  choose: (random) => ({ isInSameNamespace: random.next() < 0.3 }),
-  async perform({ isInSameNamespace }, run) {
+  choose: (random) => ({ isBeside: random.next() < 0.3 }),
+  async perform({ isBeside }, run) {
     const item = run.observer
       .list(trashItems)
       .find((one) => isStrayItem(one) && one.spec.of.kind === 'Instance');
-    if (item !== undefined) await restoreItem(run, item, isInSameNamespace);
+    if (item !== undefined) await restoreItem(run, item, isBeside);
   },
 });

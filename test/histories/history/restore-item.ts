@@ -7,16 +7,16 @@ import { listPoolEntries, readRecords } from '../record/read-pools.ts';
 import { overlap } from '../record/recording.ts';
 import type { Run } from './run.ts';
 /** Restores the item of an instance with its volumes, and checks that the instance has all records of the item. */
-export async function restoreItem(run: Run, item: TrashItem, isInSameNamespace: boolean): Promise<void> {
+export async function restoreItem(run: Run, item: TrashItem, isBeside: boolean): Promise<void> {
   const { observer, recording, world } = run;
-  const name = isInSameNamespace ? 'z' : item.spec.of.name;
+  const name = isBeside ? 'z' : item.spec.of.name;
   if ((observer.get(instances, name)?.metadata.namespace ?? 'default') !== 'default') return;
   const read = (disk: string): readonly string[] =>
     listPoolEntries(world)
       .filter((one) => one.name === disk)
       .flatMap(readRecords);
   const kept = read(readTrashDisk(item));
-  const flags = `${isInSameNamespace ? ' --as z' : ''}${observer.get(instances, name) === undefined ? '' : ' --overwrite'}`;
+  const flags = `${isBeside ? ' --as z' : ''}${observer.get(instances, name) === undefined ? '' : ' --overwrite'}`;
   const volumes = observer.list(trashItems).filter((one) => isCompanion(item, one));
   const command = await run.muster(`trash restore ${item.metadata.name}${flags}`);
   recording.losses.push({
@@ -28,7 +28,7 @@ export async function restoreItem(run: Run, item: TrashItem, isInSameNamespace: 
   for (const { spec } of volumes)
     recording.losses.push({
       resource: storageVolumes,
-      name: isInSameNamespace ? `z-${spec.of.name}` : spec.of.name,
+      name: isBeside ? `z-${spec.of.name}` : spec.of.name,
       command,
       to: { startMs: -Infinity, endMs: Infinity },
     });

@@ -6,7 +6,7 @@ import { grantedPath } from '../scene.ts';
 import { listGuests } from './containers.ts';
 
 /** Guarantee 2, as the kernel has it. A disk's name is the same on all hosts, and containers on one member may share a volume. */
-export async function findSeverity(cluster: TestCluster): Promise<readonly string[]> {
+export async function findDamage(cluster: TestCluster): Promise<readonly string[]> {
   const uses = (await listGuests(cluster)).flatMap(({ member, name, mounts }) =>
     [...mounts].filter(([at]) => at !== grantedPath).map(([, directory]) => ({ member, name, directory })),
   );

@@ -65,7 +65,7 @@ export class Hosts {
 
   powerOff(member: string): Promise<void> {
     this.#started.delete(member);
-    return this.#withVolumeLock(async () => {
+    return this.#serially(async () => {
       await cutPower(this.#cluster.lab.spec, findHost(this.#cluster, member));
       // The rules were in the network namespace that is gone.
       for (const other of [...this.#cuts.keys()]) await this.#cut(other);
@@ -73,7 +73,7 @@ export class Hosts {
   }
 
   setCutOff(member: string, isCutOff: boolean): Promise<void> {
-    return this.#withVolumeLock(async () => {
+    return this.#serially(async () => {
       if (isCutOff) return this.#cut(member);
       await this.#cuts.get(member)?.();
       this.#cuts.delete(member);
@@ -91,7 +91,7 @@ export class Hosts {
   }
 
   /** A cut changes the namespaces of all members, so none may be replaced meanwhile. */
-  #withVolumeLock(change: () => Promise<void>): Promise<void> {
+  #serially(change: () => Promise<void>): Promise<void> {
     const done = this.#networkChange.then(change);
     this.#networkChange = done.catch(() => undefined);
     return done;

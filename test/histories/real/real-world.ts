@@ -13,7 +13,7 @@ import type { TestRepository } from '../../support/servers/git-server.ts';
 import { observed, Observer } from '../record/observer.ts';
 import { members, type CommandResult, type Guest, type Mount, type World } from '../world.ts';
 import * as containers from './containers.ts';
-import { findSeverity } from './find-harm.ts';
+import { findDamage } from './find-harm.ts';
 import { Hosts } from './hosts.ts';
 import { KindFollower } from './kind-follower.ts';
 import { setPoolsFull } from './pool-disks.ts';
@@ -200,7 +200,7 @@ export class RealWorld implements World, AsyncDisposable {
 
   async #lookForHarm(signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
-      for (const message of await findSeverity(this.#cluster)) this.#harm(2, message);
+      for (const message of await findDamage(this.#cluster)) this.#harm(2, message);
       for (const member of await this.#hosts.listCrashed())
         this.#harm(3, `musterd of ${member} has ended by itself`);
       await sleep(lookEveryMs, undefined, { signal }).catch(() => undefined);

@@ -63,7 +63,7 @@ describe('long: a Debian container with systemd', function () {
     'copy' | 'launch' | 'limit' | 'publish' | 'restore' | 'snapshot' | 'takeAway',
     () => Promise<unknown>
   >;
-  const withVolumeLock = async (...lines: readonly string[]): Promise<void> => {
+  const serially = async (...lines: readonly string[]): Promise<void> => {
     for (const line of lines) await muster(line);
   };
   const byCommand: Way = {
@@ -72,11 +72,11 @@ describe('long: a Debian container with systemd', function () {
     snapshot: () => muster('snapshot typed good'),
     restore: () => muster('restore typed good'),
     publish: () =>
-      withVolumeLock('publish typed/good --alias typed', 'launch typed typed-published --storage fast'),
-    copy: () => withVolumeLock('copy typed typed-copy', 'start typed-copy'),
+      serially('publish typed/good --alias typed', 'launch typed typed-published --storage fast'),
+    copy: () => serially('copy typed typed-copy', 'start typed-copy'),
     takeAway() {
       const file = path.join(cluster().directory, 'typed.tar');
-      return withVolumeLock(`export typed ${file}`, `import ${file} typed-imported`, 'start typed-imported');
+      return serially(`export typed ${file}`, `import ${file} typed-imported`, 'start typed-imported');
     },
   };
   const byYaml: Way = {

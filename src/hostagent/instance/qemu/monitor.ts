@@ -36,7 +36,7 @@ export class Monitor {
 
   async ask(command: string, args: object, signal: AbortSignal, limitMs = answerMs): Promise<unknown> {
     using deadline = createDeadline(this.#clock, limitMs, `asking QEMU for ${command}`, signal);
-    return await this.#withVolumeLock(() => this.#exchange(command, args, deadline.signal), deadline.signal);
+    return await this.#serially(() => this.#exchange(command, args, deadline.signal), deadline.signal);
   }
 
   /** Runs a command that returns one object. */
@@ -67,7 +67,7 @@ export class Monitor {
     options: readonly string[] = [],
   ): Promise<void> {
     const args = ['hand', `--home=${this.#home}`, `--${kind}=${name}`, ...options];
-    await this.#withVolumeLock(() => this.#commands.run({ program: vmProgram, args }, signal), signal);
+    await this.#serially(() => this.#commands.run({ program: vmProgram, args }, signal), signal);
   }
 
   /** Runs a command with a file that QEMU cannot open itself. `flags` are defined in `native/muster-vm/descriptors.c`. */
@@ -89,7 +89,7 @@ export class Monitor {
       '--',
       command,
     ];
-    await this.#withVolumeLock(() => this.#commands.run({ program: vmProgram, args }, signal), signal);
+    await this.#serially(() => this.#commands.run({ program: vmProgram, args }, signal), signal);
   }
 
   /** Opens a connection whose other end the next command can refer to by name. It closes when the signal aborts. */
@@ -101,7 +101,7 @@ export class Monitor {
   }
 
   /** QEMU serves one connection at a time, and has a very short backlog. */
-  #withVolumeLock(work: () => Promise<unknown>, signal: AbortSignal): Promise<unknown> {
+  #serially(work: () => Promise<unknown>, signal: AbortSignal): Promise<unknown> {
     return orAborted(this.#inOrder(work), signal);
   }
 

@@ -24,7 +24,7 @@ export class Pauses {
   readonly #clock: Clock;
   readonly #monitor: Monitor;
   readonly #machine: Pausable;
-  readonly #withVolumeLock = oneAtATime();
+  readonly #serially = oneAtATime();
   /** The last observed state or, during copies, the state to restore after them. */
   #isFrozen = false;
   #copyCount = 0;
@@ -59,7 +59,7 @@ export class Pauses {
 
   /** Freezes or thaws the VM. While a disk copy has paused it, the request is only recorded, and applied afterwards. */
   setFrozen(isWanted: boolean, signal: AbortSignal): Promise<void> {
-    return this.#withVolumeLock(async () => {
+    return this.#serially(async () => {
       if (this.#copyCount === 0)
         await (isWanted ? this.#monitor.ask('stop', {}, signal) : this.#resume(signal));
       this.#isFrozen = isWanted;
@@ -68,17 +68,17 @@ export class Pauses {
 
   /** Runs the work while nothing can resume the VM. */
   withoutChange(work: () => Promise<void>): Promise<void> {
-    return this.#withVolumeLock(work);
+    return this.#serially(work);
   }
 
   /** See `InstanceDriver.whileQuiesced`. It also keeps a VM paused that is started during the work. */
   async whileQuiesced(maxMs: number, work: () => Promise<void>): Promise<boolean> {
     const { signal } = new AbortController();
     let ended: Promise<void> | undefined;
-    const end = (): Promise<void> => (ended ??= this.#withVolumeLock(() => this.#endCopy(signal)));
+    const end = (): Promise<void> => (ended ??= this.#serially(() => this.#endCopy(signal)));
     const cancel = this.#clock.after(maxMs, () => void end());
     try {
-      await this.#withVolumeLock(() => this.#beginCopy(signal));
+      await this.#serially(() => this.#beginCopy(signal));
       await work();
       return ended === undefined;
     } finally {

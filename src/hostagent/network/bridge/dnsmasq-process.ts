@@ -75,7 +75,7 @@ export function createDnsmasqProcess(
     pidFile: join(directory, pidFile),
     mark: `--conf-file=${join(directory, 'dnsmasq-')}`,
   };
-  const withVolumeLock = oneAtATime();
+  const serially = oneAtATime();
 
   const findDigest = async (): Promise<string | undefined> =>
     (await findService(service))?.rest.replace(/\.conf$/, '');
@@ -103,8 +103,8 @@ export function createDnsmasqProcess(
   }
 
   return {
-    observe: () => withVolumeLock(findDigest),
-    stop: (signal) => withVolumeLock(() => stop(signal)),
+    observe: () => serially(findDigest),
+    stop: (signal) => serially(() => stop(signal)),
 
     async start({ text, digest }, signal) {
       for (const dir of [hostsDirectory, namesDirectory, domainsDirectory]) {
@@ -117,7 +117,7 @@ export function createDnsmasqProcess(
           { program: 'dnsmasq', args: ['--test', `--conf-file=${configPath(digest)}`] },
           signal,
         );
-      await withVolumeLock(() => restart(digest, signal));
+      await serially(() => restart(digest, signal));
       await forgetOtherConfigs(digest);
     },
 
@@ -151,7 +151,7 @@ export function createDnsmasqProcess(
         [pathIn(namesDirectory, id), name === undefined ? '' : buildNameLines(seat, name)],
       ] as const;
       const changes = await Promise.all(files.map(([path, text]) => putFile(path, text)));
-      await withVolumeLock(async () => {
+      await serially(async () => {
         const stale = (await readText(stalePath)).split('\n');
         const isInTheWay = addressesOf(seat).some((address) => stale.includes(address));
         if (isInTheWay || stale.length > staleMax || changes.includes('replaced')) await refresh(signal);
@@ -163,7 +163,7 @@ export function createDnsmasqProcess(
       if (line === '') return;
       const seat = parseHostLine(line) ?? { hwaddr: '', ipv6Addresses: [] };
       await releaseLease(bridge, seat.hwaddr, signal);
-      await withVolumeLock(async () => {
+      await serially(async () => {
         const lines = `${addressesOf(seat).join('\n')}\n`;
         const [noted] = await Promise.allSettled([appendFile(stalePath, lines)]);
         for (const dir of [namesDirectory, domainsDirectory, hostsDirectory])

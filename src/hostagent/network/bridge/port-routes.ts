@@ -37,7 +37,7 @@ const suffix = '.routes';
 export class PortRoutes {
   readonly #commands: CommandRunner;
   readonly #directory: string;
-  readonly #withVolumeLock = oneAtATime();
+  readonly #serially = oneAtATime();
 
   constructor(commands: CommandRunner, directory: string) {
     this.#commands = commands;
@@ -45,19 +45,18 @@ export class PortRoutes {
   }
 
   async put(port: RoutedPort, wanted: readonly string[], signal: AbortSignal): Promise<Routed> {
-    if (wanted.length > 0) return this.#withVolumeLock(() => this.#route(port, wanted, signal));
+    if (wanted.length > 0) return this.#serially(() => this.#route(port, wanted, signal));
     await this.remove(port.id, signal);
     return { routes: [] };
   }
 
   async remove(id: string, signal: AbortSignal): Promise<void> {
-    if ((await this.#read(id + suffix)).length > 0)
-      await this.#withVolumeLock(() => this.#hold(id, [], signal));
+    if ((await this.#read(id + suffix)).length > 0) await this.#serially(() => this.#hold(id, [], signal));
   }
 
   /** Releases the port's routes that are not in `wanted`, and returns the rest. */
   keep(id: string, wanted: readonly string[], signal: AbortSignal): Promise<readonly string[]> {
-    return this.#withVolumeLock(async () => {
+    return this.#serially(async () => {
       const kept = (await this.#read(id + suffix)).filter((subnet) => wanted.includes(subnet));
       await this.#hold(id, kept, signal);
       return kept;

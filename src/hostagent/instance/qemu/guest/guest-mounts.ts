@@ -106,7 +106,7 @@ export class GuestMounts {
   mountAll(): Promise<void> {
     if (this.#isDue) return this.#last;
     this.#isDue = true;
-    return this.#withVolumeLock(() => {
+    return this.#serially(() => {
       this.#isDue = false;
       return this.#describeMounts(25);
     });
@@ -115,7 +115,7 @@ export class GuestMounts {
   /** Unmounts a directory that is already recorded as detached, and remounts the directories that were nested in it. */
   unmount({ path }: DirectorySpec): Promise<void> {
     const unmount = `! grep -qF "${tagOf(path)} /" /proc/mounts || umount -l ${quoteForShell(path)}`;
-    return this.#withVolumeLock(() => `${unmount}\n${this.#describeMounts(1)}`);
+    return this.#serially(() => `${unmount}\n${this.#describeMounts(1)}`);
   }
 
   #describeMounts(tries: number): string {
@@ -123,7 +123,7 @@ export class GuestMounts {
     return describeMounts(devices, tries, fileDirectories);
   }
 
-  #withVolumeLock(describe: () => string): Promise<void> {
+  #serially(describe: () => string): Promise<void> {
     const work = async (): Promise<void> => {
       await this.#run(describe()).catch(() => undefined);
       if (hasNestedFiles(this.#readSpec())) this.#files.repeat();

@@ -92,19 +92,17 @@ export class QemuAgent {
     if (!this.#mayBeFrozen || this.#snapshotCount > 0) return;
     this.#mayBeFrozen = false;
     // The status is checked first, because a thaw would also end a freeze that a user in the guest made without the agent.
-    this.#withVolumeLock(
+    this.#serially(
       async (ask) => (await ask('guest-fsfreeze-status')) === 'frozen' && ask('guest-fsfreeze-thaw'),
     ).catch(() => (this.#mayBeFrozen = true));
   }
 
   #ask(command: string): Promise<unknown> {
-    return this.#withVolumeLock((ask) => ask(command));
+    return this.#serially((ask) => ask(command));
   }
 
   /** The port accepts only one connection. */
-  async #withVolumeLock(
-    work: (ask: (command: string) => Promise<unknown>) => Promise<unknown>,
-  ): Promise<unknown> {
+  async #serially(work: (ask: (command: string) => Promise<unknown>) => Promise<unknown>): Promise<unknown> {
     using deadline = createDeadline(this.#clock, answerMs, 'asking qemu-guest-agent', this.#ended.signal);
     const ask = async (command: string): Promise<unknown> => {
       const socket = await this.#connect(deadline.signal);
