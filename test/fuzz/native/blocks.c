@@ -75,7 +75,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	fill_fd(STDOUT_FILENO, "", 0);
 	clearerr(stdin);
 	if (setjmp(exited) == 0) {
-		CHECK(run_blocks(receives ? 5 : 4, (char *[]){ "", receives ? "receive" : "send", SCRATCH, "disk", "0" }) == 0);
+		CHECK(run_blocks(receives ? 5 : 4, (char *[]){ "", receives ? "receive" : "send", SCRATCH, (char[]){ "disk" }, "0" }) == 0);
 		/* A receiver succeeds only after the sender's last record, and then the disk has the size in it. */
 		CHECK(!receives || last.kind == NO_FILE || (last.kind == END && stat(DISK, &found) == 0 && found.st_size == last.offset));
 	}

@@ -11,7 +11,7 @@ import {
 
 const build = (name: string, given: Partial<Candidate> = {}, level: Partial<Level> = {}): Candidate => ({
   run: { name, level: { name: 'long', what: '', timeoutMs: 1, isLong: true, ...level }, files: [] },
-  seconds: 25,
+  seconds: 60,
   isChanged: false,
   passedAt: '2026-02-01T00:00Z',
   ...given,
@@ -27,7 +27,7 @@ describe('scripts/test/rotation', () => {
       build('changed', { passedAt: '2026-03-01T00:00Z', isChanged: true }),
     ];
     assert.deepEqual(names(fillBudget(candidates, 180, 1)), ['changed', 'never', 'old']);
-    assert.deepEqual(names(chooseShare(candidates.toReversed())), ['changed', 'never', 'old', 'recent']);
+    assert.deepEqual(names(chooseShare(candidates.toReversed())), ['changed', 'never']);
   });
 
   it('fills each lane, and passes over a run that would end too late', () => {
