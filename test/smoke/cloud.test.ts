@@ -40,9 +40,9 @@ describe('smoke: a cloud with Ceph and OVN, from the packages on three bare Debi
     }
     await init.answer(/Set up local storage/, 'yes');
     await init.answer(/Storage driver/);
-    for (const host of hosts) await init.answer(/Local disk of/, diskOf(host, 1));
+    for (const host of hosts) await init.answer(new RegExp(`Local disk of ${host.name}`), diskOf(host, 1));
     await init.answer(/Ceph, so that/, 'yes');
-    for (const host of hosts) await init.answer(/Disks of/, diskOf(host, 2));
+    for (const host of hosts) await init.answer(new RegExp(`Disks of ${host.name}`), diskOf(host, 2));
     await answerServiceQuestions(init);
     await init.answer(/Continue\?/, 'yes');
     assert.match(await init.finish(), /The cloud is ready/);

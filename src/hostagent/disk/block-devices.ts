@@ -1,5 +1,6 @@
 import { constants } from 'node:fs';
 import { open, stat } from 'node:fs/promises';
+import { systemClock } from '../../base/clock.ts';
 import { systemCodeOf } from '../../base/system-code-of.ts';
 import type { CommandRunner } from '../exec/command.ts';
 import { HostError } from '../exec/host-error.ts';
@@ -24,6 +25,8 @@ export interface BlockDevice {
 const madeUp = /^\/dev\/(zd|rbd|nbd|zram|ram|sr|fd)\d/;
 const readMs = 10_000;
 const wipeMs = 60_000;
+const probeAttempts = 6;
+const probePauseMs = 100;
 const label = /^bluestore block device\n([0-9a-f-]{36})\n/;
 /** The offsets, in GiB, of Ceph 19's spare OSD labels. A wipe must erase them too, or Ceph would still recognize the disk. */
 const labelCopies = [1, 10, 100, 1_000];
@@ -45,6 +48,16 @@ export async function listDevices(
 
 /** Whether the disk, or one of its partitions, is mounted or held by another device. */
 export async function isBusy(path: string): Promise<boolean> {
+  // The probe itself claims the disk for a moment, so a concurrent probe would take a free disk for a busy one.
+  for (let attempt = 1; await isClaimed(path); attempt += 1) {
+    if (attempt === probeAttempts) return true;
+    await systemClock.sleep(probePauseMs);
+  }
+  return false;
+}
+
+/** Whether a process or the kernel has the disk open exclusively at this moment. */
+export async function isClaimed(path: string): Promise<boolean> {
   if (!(await isDevice(path))) throw new HostError('NotFound', `this member has no disk ${path}`);
   try {
     await (await open(path, constants.O_RDONLY | constants.O_EXCL | constants.O_NONBLOCK)).close();

@@ -11,7 +11,7 @@ import { createRecordStore } from '../record-store.ts';
 import type { PoolRecord } from '../storage/pool-agent.ts';
 import { createPoolFiles } from '../storage/pool-files.ts';
 import { findContent } from '../storage/backing-store.ts';
-import { isBusy, listDevices, readOsdLabel, type BlockDevice } from './block-devices.ts';
+import { isBusy, listDevices, readOsdLabel, type BlockDevice, isClaimed } from './block-devices.ts';
 
 type Looker = Pick<Host, 'ceph' | 'commands' | 'places'>;
 
@@ -117,7 +117,7 @@ async function readOwners({ ceph, places }: Looker): Promise<ReadonlyMap<string,
   }
   for (const uid of (await ceph?.listOsds()) ?? []) {
     const device = await realpath(join(places.ceph, 'osd', uid, 'block')).catch(() => '');
-    if (device !== '' && (await isBusy(device))) found.set(device, ofCeph);
+    if (device !== '' && (await isClaimed(device))) found.set(device, ofCeph);
   }
   return found;
 }
