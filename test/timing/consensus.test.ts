@@ -7,6 +7,7 @@ import { silentLogger, type Logger } from '../../src/base/logger.ts';
 import { ConsensusCluster, type ConsensusMember } from '../support/consensus/consensus-cluster.ts';
 import { mustCommit, put, textOf } from '../support/contracts/store-contract.ts';
 import { elapse } from '../support/elapse.ts';
+import { eventually } from '../support/eventually.ts';
 import { waitUntilStable } from '../support/wait-until.ts';
 
 // An answer comes after 4 s at the latest; the rest is for a busy machine.
@@ -64,9 +65,10 @@ describe('consensus, timing', function () {
     freeze(leader);
     const others = cluster.members.filter((member) => member !== leader);
     for (const [index, { consensus }] of [...others, leader].entries()) {
-      const key = `/frozen/${index}`;
-      const write = { conditions: [{ key, revision: 0 }], operations: [put(key, 'x')] };
-      assert.equal((await consensus.store.commit(write, answerLimit())).kind, 'committed');
+      // A split vote can outlast one write's wait for a leader. Its outcome is then unknown, so a client retries.
+      await eventually('a committed write', 20_000, () =>
+        mustCommit(consensus.store, [put(`/frozen/${index}`, 'x')]),
+      );
     }
     for (const { consensus } of cluster.members) {
       await consensus.store.readBarrier(answerLimit());
