@@ -47,6 +47,7 @@ export function startMigration(
   const messages = new PassThrough({ objectMode: true });
   const beganMs = clock.monotonicMs();
   let activeMs = beganMs;
+  let hasHeader = false;
   const touch = (): void => void (activeMs = clock.monotonicMs());
   const fail = (message: string): void => failed.abort(new Error(message));
   const tell = (bytes: Buffer): void => sockets.open.get('control')?.send(bytes);
@@ -54,9 +55,12 @@ export function startMigration(
   function readControl(bytes: Buffer): void {
     try {
       const { success, message } = decodeMessage(verdict, bytes);
-      if (message === undefined) theirs.resolve(decodeMessage(header, bytes));
-      else if (success === true) confirmed.resolve(undefined);
-      else fail(`The other server failed: ${briefLine(message, 1_000)}`);
+      // Only its position identifies the header: LXD after 5.0.2 and Incus report success without a message.
+      if (!hasHeader && message === undefined) {
+        hasHeader = true;
+        theirs.resolve(decodeMessage(header, bytes));
+      } else if (success === true) confirmed.resolve(undefined);
+      else fail(`The other server failed: ${briefLine(message ?? 'it gave no reason', 1_000)}`);
     } catch {
       fail('The other server sent a malformed message');
     }
