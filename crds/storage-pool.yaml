@@ -79,6 +79,9 @@ spec:
                 - rule: self.driver in ['btrfs', 'lvm', 'zfs'] || !has(self.size)
                   fieldPath: .size
                   message: only a pool with the driver btrfs, lvm or zfs can be created in a loop file of a given size
+                - rule: self.driver in ['btrfs', 'lvm', 'zfs'] || !has(self.members) || self.members.all(m, !has(m.size))
+                  fieldPath: .members
+                  message: only a pool with the driver btrfs, lvm or zfs can be created in a loop file of a given size
                 - rule: self.driver in ['lvm', 'ceph', 'nfs'] || !has(self.volumeSize) || (has(self.zfs) && has(self.zfs.blockMode) && self.zfs.blockMode)
                   fieldPath: .volumeSize
                   message: volumes have a default size only with the drivers lvm, ceph and nfs, and with zfs.blockMode
@@ -451,6 +454,12 @@ spec:
                         minLength: 1
                         maxLength: 4096
                         pattern: ^(/|[A-Za-z0-9][A-Za-z0-9_./-]*$)
+                      size:
+                        description: 'Overrides spec.size on this member. LXD: size, with --target.'
+                        type: string
+                        x-muster-ref: none
+                        maxLength: 32
+                        pattern: ^[0-9]+(\.[0-9]+)?([KMGTPE]iB?|[kKMGTPE]B?|B)?$
             status:
               description: What the members and the controllers report.
               type: object

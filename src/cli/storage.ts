@@ -1,8 +1,10 @@
 import { findCondition } from '../api/conditions.ts';
 import { instances, profiles, storagePools, storageVolumes } from '../api/generated/resources.ts';
 import type { StoragePool } from '../api/generated/storage-pool.ts';
+import { withMemberSize } from '../api/storage/pool-size.ts';
 import { formatTable } from '../base/format-table.ts';
 import { gibibyte } from '../base/sizes.ts';
+import { retryOnConflict } from '../runtime/retry-on-conflict.ts';
 import type { ClusterConnection } from './shared/cluster-connection.ts';
 import { createObject } from './shared/create-object.ts';
 import { expandSpec } from '../api/instance/expand-spec.ts';
@@ -97,6 +99,7 @@ export async function changePool(
   connection: ClusterConnection,
   name: string,
   words: readonly string[],
+  { target }: { readonly target?: string },
 ): Promise<void> {
   const { source, ...others } = Object.fromEntries(readKeyValues(words));
   if (source !== undefined)
@@ -104,9 +107,27 @@ export async function changePool(
       `the source is member-specific: see spec.members in "kubectl edit storagepool ${name}"`,
     );
   const spec = readPoolSettings(others);
-  await getPool(connection, name);
-  await connection.clusterApi.mergePatch(storagePools, { name }, { spec }, {}, connection.signal);
+  await retryOnConflict(async () => {
+    const pool = await getPool(connection, name);
+    const patch = target === undefined ? { spec } : buildMemberPatch(pool, target, others);
+    await connection.clusterApi.mergePatch(storagePools, { name }, patch, {}, connection.signal);
+  });
   console.error(`Storage pool ${name} updated; "muster storage info ${name}" shows its state on each member`);
+}
+
+function buildMemberPatch(
+  { metadata: { name, resourceVersion }, spec, status }: StoragePool,
+  member: string,
+  { size, ...others }: Readonly<Record<string, string>>,
+): object {
+  if (size === undefined || Object.keys(others).length > 0)
+    throw new UsageError('only size=... can be set with --target; the other settings apply to all members');
+  if (status?.members?.some((part) => part.name === member) !== true)
+    throw new UsageError(
+      `pool "${name}" is not on a member "${member}"; "muster storage info ${name}" lists them`,
+    );
+  // A merge patch replaces the whole list, so it must not overwrite a concurrent change.
+  return { metadata: { resourceVersion }, spec: { members: withMemberSize(spec, member, size).members } };
 }
 
 export async function deletePool(connection: ClusterConnection, name: string): Promise<void> {

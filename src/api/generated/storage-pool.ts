@@ -229,6 +229,10 @@ export interface StoragePoolMember {
    * The pool's storage on this member. dir: the absolute path of an empty or new directory; by default in the data directory. btrfs: such a directory on btrfs, an empty disk (/dev/...), which is formatted, or a new loop file (....img); by default a loop file in the data directory. lvm and zfs: such a disk or file, or with takeOver the name of a volume group or dataset. It cannot be changed once the pool exists on the member. LXD: source.
    */
   source?: string | undefined;
+  /**
+   * Overrides spec.size on this member. LXD: size, with --target.
+   */
+  size?: string | undefined;
 }
 /**
  * What the members and the controllers report.

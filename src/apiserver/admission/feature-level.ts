@@ -196,6 +196,7 @@ export const gatedFields: readonly GatedField[] = [
   [6, backupSchedules, 'spec', 'lockDays'],
   [6, backupSchedules, 'status', 'lockedUntil'],
   [6, backupSchedules, 'status', 'versionList'],
+  [6, storagePools, 'spec', 'members', '*', 'size'],
   [6, instances, 'status', 'swap'],
   [6, storageVolumes, 'status', 'swap'],
   [6, storageVolumes, 'status', 'setBackEpoch'],

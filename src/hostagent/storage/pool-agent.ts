@@ -4,6 +4,7 @@ import type { StoragePool, StoragePoolStatusMember } from '../../api/generated/s
 import { formatNfsExport } from '../../api/storage/format-nfs-export.ts';
 import { isSharedDriver } from '../../api/storage/is-shared-driver.ts';
 import { parseBytes } from '../../api/formats/quantity.ts';
+import { findPoolSize } from '../../api/storage/pool-size.ts';
 import { describeError } from '../../base/describe-error.ts';
 import type { Informer } from '../../runtime/informer.ts';
 import { withManagedConfig } from '../ceph/format-config.ts';
@@ -28,7 +29,7 @@ export interface PoolRecord extends Omit<PoolRef, 'name'> {
   readonly driver: StorageDriver['name'];
   /** Set until the pool is created. Once it is cleared, an absent pool is reported as missing and never recreated. */
   readonly isBeingMade?: true;
-  /** The last `spec.size` that was applied. */
+  /** The last size that was applied. */
   readonly sizeBytes?: number | undefined;
 }
 
@@ -125,6 +126,7 @@ async function reconcilePool(
   const source = isKnown ? known.source : (wanted ?? driver.defaultSource(deps.defaultDirectory, name));
   const record = { uid, driver: driver.name, source, settings: settingsOf(stored, deps), member: memberName };
   const { pool } = locatePool(drivers, name, record);
+  const size = sizeOf(stored, memberName);
   const drift = { wasClosed: false };
   const beforeOpen = (): Promise<void> => {
     drift.wasClosed = deps.opened.has(uid);
@@ -145,7 +147,7 @@ async function reconcilePool(
   const { usage: measured, ...observed } = await converge(
     deps,
     driver,
-    { pool, isMade, isKnown, beforeOpen, ...sizeOf(stored) },
+    { pool, isMade, isKnown, beforeOpen, ...size },
     signal,
   );
   if (drift.wasClosed)
@@ -156,11 +158,11 @@ async function reconcilePool(
       `member ${memberName} had lost the pool's mount, which is restored`,
     );
   deps.opened.add(uid);
-  const had = known ?? (observed.exists ? {} : sizeOf(stored));
-  const { sizeBytes, usage = measured, ...ofSize } = await resize({ driver, pool }, had, stored, signal);
+  const had = known ?? (observed.exists ? {} : size);
+  const { sizeBytes, usage = measured, ...ofSize } = await resize({ driver, pool }, had, size, signal);
   const sized = { ...record, sizeBytes };
   if (JSON.stringify(known) !== JSON.stringify(sized)) await records.put(name, sized);
-  await tidy(deps, stored, { driver, pool, ...observed }, signal);
+  await collectGarbage(deps, stored, { driver, pool, ...observed }, signal);
   const told = stored.status?.members?.find((part) => part.name === memberName);
   return {
     name: memberName,
@@ -189,10 +191,9 @@ function findAwaited({ ceph, memberName }: PoolAgentDeps, stored: StoragePool): 
 async function resize(
   { driver, pool }: LocatedPool,
   had: Pick<PoolRecord, 'sizeBytes'>,
-  stored: StoragePool,
+  { sizeBytes }: Pick<WantedPool, 'sizeBytes'>,
   signal: AbortSignal,
 ): Promise<Pick<PoolRecord, 'sizeBytes'> & { readonly usage?: PoolUsage; readonly message?: string }> {
-  const { sizeBytes } = sizeOf(stored);
   if (sizeBytes === undefined || sizeBytes === had.sizeBytes) return { sizeBytes };
   try {
     await driver.grow?.(pool, sizeBytes, signal);
@@ -203,7 +204,7 @@ async function resize(
   }
 }
 
-async function tidy(
+async function collectGarbage(
   deps: PoolAgentDeps,
   stored: StoragePool,
   { driver, pool, ...observed }: LocatedPool & PoolObservation,
@@ -295,7 +296,8 @@ async function findMade(
   return opened;
 }
 
-function sizeOf({ spec: { size } }: StoragePool): Pick<WantedPool, 'sizeBytes'> {
+function sizeOf({ spec }: StoragePool, memberName: string): Pick<WantedPool, 'sizeBytes'> {
+  const size = findPoolSize(spec, memberName);
   return size === undefined ? {} : { sizeBytes: parseBytes(size) };
 }
 

@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { StoragePool } from '../../api/generated/storage-pool.ts';
+import { withMemberSize } from '../../api/storage/pool-size.ts';
 import { poolForm } from '../../lxd/forms/storage-forms.ts';
 import type { Values } from '../../lxd/lxd-objects.ts';
 import { selectPoolKeys } from '../../lxd/pool-settings.ts';
@@ -7,7 +8,7 @@ import type { ConfigRules } from '../../lxd/translate-config.ts';
 import { rememberConfig, showConfig } from '../../lxd/views/config-view.ts';
 import { LxdError } from '../reply.ts';
 
-/** LXD's member-specific keys. Only `source` can differ between the members of a StoragePool. */
+/** LXD's member-specific keys. Only `source` and `size` can differ between the members of a StoragePool. */
 export const ownPoolKeys = /^(source|size|zfs\.pool_name|lvm\.(thinpool|vg)_name|lvm\.vg\.force_reuse)$/;
 
 /** Three LXD keys map to the field `takeOver`, so each is shown only if the client has written it. */
@@ -19,10 +20,34 @@ const note = (): undefined => undefined;
 export function showPoolConfig(pool: StoragePool, member: string | undefined): Values {
   const entries = [...(pool.spec.members ?? []), ...(pool.status?.members ?? [])];
   const source = entries.find((one) => one.name === member && one.source !== undefined)?.source;
-  return { ...showConfig(rules, pool), ...(source !== undefined && { source }) };
+  const size = findOwnSize(pool, member);
+  return {
+    ...showConfig(rules, pool),
+    ...(source !== undefined && { source }),
+    ...(size !== undefined && { size }),
+  };
 }
 
+function findOwnSize({ spec }: StoragePool, member: string | undefined): string | undefined {
+  return spec.members?.find(({ name }) => name === member)?.size;
+}
+
+/** A size that all members share becomes the pool's default, so that it also applies to members that join later. */
 export function buildPool(
+  blank: StoragePool,
+  shared: Values,
+  configs: ReadonlyMap<string, Values>,
+): StoragePool {
+  if (new Set(configs.values().map(({ size }) => size)).size <= 1)
+    return buildUniformPool(blank, shared, configs);
+  const unsized = new Map([...configs].map(([member, { size: _size, ...own }]) => [member, own]));
+  const pool = buildUniformPool(blank, shared, unsized);
+  let { spec } = pool;
+  for (const [member, { size }] of configs) if (size) spec = withMemberSize(spec, member, size);
+  return { ...pool, spec };
+}
+
+function buildUniformPool(
   blank: StoragePool,
   shared: Values,
   configs: ReadonlyMap<string, Values>,
@@ -35,7 +60,7 @@ export function buildPool(
   if (others.some((spec) => !isDeepStrictEqual(spec, common)))
     throw new LxdError(
       400,
-      'Only the key "source" may differ between the members of a pool, and only for local drivers',
+      'Only the keys "source" and "size" may differ between the members of a pool, and only for local drivers',
     );
   const members = specs.flatMap((spec) => spec.members ?? []);
   const dir = { ...common.dir, requiresSource: true };
@@ -53,9 +78,18 @@ export function writePoolConfig(
   config: Values,
   member: string | undefined,
 ): StoragePool {
-  const { source: before, ...shown } = showPoolConfig(stored, member);
-  const { source = before, ...given } = config;
-  if (source !== before) throw new LxdError(400, 'The key "source" of a pool cannot be changed');
+  const before = showPoolConfig(stored, member);
+  const { source = before['source'], ...given } = config;
+  if (source !== before['source']) throw new LxdError(400, 'The key "source" of a pool cannot be changed');
+  const hasOneSize = (stored.status?.members ?? []).length <= 1 && findOwnSize(stored, member) === undefined;
+  if (member === undefined || hasOneSize) return writeSharedConfig(stored, description, given);
+  const { size, ...shared } = given;
+  const pool = writeSharedConfig(stored, description, shared);
+  return size && size !== before['size'] ? { ...pool, spec: withMemberSize(pool.spec, member, size) } : pool;
+}
+
+function writeSharedConfig(stored: StoragePool, description: string | undefined, given: Values): StoragePool {
+  const shown = showPoolConfig(stored, undefined);
   const fixed = Object.keys(shown).find((key) => !given[key] && !unsettable.test(key));
   // An update may omit a member-specific key, because LXD shows such a key only with `?target=`.
   if (fixed !== undefined && !ownPoolKeys.test(fixed))

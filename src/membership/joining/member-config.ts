@@ -13,6 +13,7 @@ type NetworkMember = NonNullable<Network['spec']['members']>[number];
 
 const poolKeys: ReadonlyMap<string, (member: PoolMember) => string | undefined> = new Map([
   ['source', ({ source }: PoolMember) => source],
+  ['size', ({ size }: PoolMember) => size],
 ]);
 const networkKeys: ReadonlyMap<string, (member: NetworkMember) => string | undefined> = new Map([
   ['bridge.external_interfaces', ({ externalInterfaces }: NetworkMember) => externalInterfaces?.join(',')],
@@ -68,9 +69,13 @@ export function poolMembersWith(
   entries: readonly MemberConfigEntry[],
 ): readonly PoolMember[] | undefined {
   const wanted = entriesFor('storage-pool', metadata.name, entries);
-  const source = wanted.get('source');
-  if (source === undefined) return undefined;
-  return replaceEntry(spec.members, { ...findEntry(spec.members, member), name: member, source });
+  if (wanted.size === 0) return undefined;
+  // LXD's keys and the fields have the same names.
+  return replaceEntry(spec.members, {
+    ...findEntry(spec.members, member),
+    ...Object.fromEntries(wanted),
+    name: member,
+  });
 }
 
 export function networkMembersWith(
