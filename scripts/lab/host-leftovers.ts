@@ -11,7 +11,7 @@ import { tryCommand } from './run-command.ts';
 import { describeNamespacePrefix, type LabMember, type LabSpec } from './spec.ts';
 import { noteShutdown } from '../../src/hostagent/shutdown/host-boot.ts';
 import { describePlaces } from '../../src/hostagent/host-places.ts';
-import { isThere } from '../../src/base/is-there.ts';
+import { isAccessible } from '../../src/base/is-accessible.ts';
 
 // Where the host agent keeps its containers, inside the data directory.
 const instancesDirectory = 'instances';
@@ -26,7 +26,7 @@ export async function stopInstances(member: LabMember): Promise<void> {
       .map((entry) => stopContainer(member, lxcPath, entry.name)),
   );
   const { records } = describePlaces(member.dataDirectory);
-  if (await isThere(records)) await noteShutdown(records);
+  if (await isAccessible(records)) await noteShutdown(records);
 }
 
 async function stopContainer(member: LabMember, lxcPath: string, name: string): Promise<void> {

@@ -1,5 +1,5 @@
 import type { Operation } from './generated/operation.ts';
-import { bringsBack, restoresVolumes } from './operation.ts';
+import { usesBackupRestore, restoresVolumes } from './operation.ts';
 import { longestDiskWorkMs } from './storage/disk-work.ts';
 
 const defaultTimeoutSeconds = 86_400;
@@ -7,7 +7,7 @@ const defaultTimeoutSeconds = 86_400;
 export function findDeadlineMs({ metadata, spec, status }: Operation): number {
   if (spec.request !== undefined) return Infinity;
   const isCopying =
-    status?.applied === true && (spec.to !== undefined || bringsBack(spec) || restoresVolumes(spec));
+    status?.applied === true && (spec.to !== undefined || usesBackupRestore(spec) || restoresVolumes(spec));
   const { timeoutSeconds = isCopying ? longestDiskWorkMs / 1_000 : defaultTimeoutSeconds } = spec;
   return Date.parse(metadata.creationTimestamp ?? '') + timeoutSeconds * 1_000;
 }

@@ -28,11 +28,11 @@ export function buildOperation(
 
 /** The name of the instance or volume that the operation reads or changes. A restore from a backup may write to another name. */
 export function nameTarget(spec: OperationSpec): string {
-  return bringsBack(spec) ? (spec.to?.name ?? spec.of.name) : spec.of.name;
+  return usesBackupRestore(spec) ? (spec.to?.name ?? spec.of.name) : spec.of.name;
 }
 
 /** Whether the operation is carried out by a BackupRestore. Its instance or volume need not exist then. */
-export function bringsBack({ action }: Pick<OperationSpec, 'action'>): boolean {
+export function usesBackupRestore({ action }: Pick<OperationSpec, 'action'>): boolean {
   return action === 'RestoreBackup' || action === 'RestoreTrash';
 }
 

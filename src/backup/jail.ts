@@ -1,7 +1,7 @@
 import { spawn, type ChildProcess, type SpawnOptions } from 'node:child_process';
 import { constants } from 'node:fs';
 import { join } from 'node:path';
-import { isThere } from '../base/is-there.ts';
+import { isAccessible } from '../base/is-accessible.ts';
 import { findReleaseRoot } from '../base/release-root.ts';
 
 const jailProgram = join(findReleaseRoot(import.meta.url), 'build', 'muster-vm');
@@ -11,7 +11,7 @@ export const jailEnvironment = { PATH: '/usr/bin:/bin' };
 
 /** The jail needs root, and a helper that only the Debian package has. */
 export async function canJail(): Promise<boolean> {
-  return process.getuid?.() === 0 && (await isThere(jailProgram));
+  return process.getuid?.() === 0 && (await isAccessible(jailProgram));
 }
 
 /** Returns the arguments of `nice` that start a jail. Its options, `--` and the command follow. `limits` are flags of prlimit. */
@@ -36,6 +36,6 @@ export async function findProgram(name: string): Promise<string | undefined> {
   // oxlint-disable-next-line muster/no-environment -- this does the search that spawn would
   const searched = (process.env['PATH'] ?? '').split(':').filter((one) => one.startsWith('/'));
   for (const directory of [...searched, '/usr/bin', '/usr/sbin', '/sbin'])
-    if (await isThere(join(directory, name), constants.X_OK)) return join(directory, name);
+    if (await isAccessible(join(directory, name), constants.X_OK)) return join(directory, name);
   return undefined;
 }

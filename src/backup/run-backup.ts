@@ -39,7 +39,7 @@ export async function runBackup(deps: TakeBackupDeps, run: Run, signal: AbortSig
   const { place, spec, report, warn } = run;
   const inTime = <T>(act: (work: Work) => Promise<T>): Promise<T> =>
     withIdleTimeout(deps.clock, (moved, until) => act({ signal: until, onProgress: moved }), signal);
-  const tidy = (act: (work: Work) => Promise<void>): Promise<void> =>
+  const cleanUp = (act: (work: Work) => Promise<void>): Promise<void> =>
     inTime(act).catch((error: unknown) => {
       signal.throwIfAborted();
       warn('RemovalFailed', `cannot prune older backups: ${describeError(error)}`);
@@ -71,7 +71,7 @@ export async function runBackup(deps: TakeBackupDeps, run: Run, signal: AbortSig
       .writeLabel(label, work.signal)
       .catch(() => removeUnfinished(work).then(() => directory.writeLabel(label, work.signal))),
   );
-  await tidy(removeUnfinished);
+  await cleanUp(removeUnfinished);
   // restic takes seconds to create a repository. Meanwhile the store is tested and the first disk is captured.
   const created = inTime(async (work) => (chosen?.isNew === true ? repository?.create(work) : undefined));
   const settled = created.catch(() => undefined);
@@ -101,14 +101,16 @@ export async function runBackup(deps: TakeBackupDeps, run: Run, signal: AbortSig
       await directory.writeIndex(index, work.signal);
       await directory.writeLabel(finished, work.signal);
     });
-    await tidy((work) => remove(place, finished, (siblings) => listExpired(siblings, finished, spec), work));
+    await cleanUp((work) =>
+      remove(place, finished, (siblings) => listExpired(siblings, finished, spec), work),
+    );
     garbage.hasFailed = index.missing.length > 0;
     return { label: finished, index, warning: notes[0] };
   } finally {
     await settled;
     // Prunes even after a failure, because the data of failed runs may be what fills the destination.
     if (chosen?.isNew === false && (garbage.hasRemoved || garbage.hasFailed) && !signal.aborted)
-      await tidy(async (work) => report('pruning').then(() => repository?.prune(work)));
+      await cleanUp(async (work) => report('pruning').then(() => repository?.prune(work)));
   }
 }
 

@@ -1,5 +1,5 @@
 import { resolve } from 'node:path';
-import { isThere } from './is-there.ts';
+import { isAccessible } from './is-accessible.ts';
 
 /** The package's unit that stops the instances when the host shuts down. */
 export const shutdownUnit = 'muster-shutdown.service';
@@ -13,7 +13,7 @@ export type ShutdownUnitState = 'absent' | 'active' | 'inactive';
 
 export async function readShutdownUnitState(dataDir: string): Promise<ShutdownUnitState> {
   if (resolve(dataDir) !== packagedDataDir) return 'absent';
-  if (await isThere(runtimeDirectory)) return 'active';
-  const isInstalled = await isThere(`/usr/lib/systemd/system/${shutdownUnit}`);
-  return isInstalled && (await isThere('/run/systemd/system')) ? 'inactive' : 'absent';
+  if (await isAccessible(runtimeDirectory)) return 'active';
+  const isInstalled = await isAccessible(`/usr/lib/systemd/system/${shutdownUnit}`);
+  return isInstalled && (await isAccessible('/run/systemd/system')) ? 'inactive' : 'absent';
 }

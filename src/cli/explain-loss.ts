@@ -15,7 +15,7 @@ interface LossFlags {
   readonly output: 'json' | 'table' | 'yaml';
 }
 
-type PredictedOutcome = NonNullable<MaintenanceReviewStatus['instances']>[number] & {
+type InstanceOutcome = NonNullable<MaintenanceReviewStatus['instances']>[number] & {
   /** For an instance that is down: the time of its newest backup, if it has one. */
   readonly backedUpAt?: string | undefined;
 };
@@ -24,7 +24,7 @@ interface LossReport extends NonNullable<MaintenanceReviewStatus['loss']> {
   readonly failureDomain?: string | undefined;
   readonly keepsQuorum: boolean;
   readonly quorumProblem?: string | undefined;
-  readonly instances: readonly PredictedOutcome[];
+  readonly instances: readonly InstanceOutcome[];
   /** The number of affected instances beyond the limit of a review. */
   readonly notListed: number;
 }
@@ -133,7 +133,7 @@ const disks = {
 };
 
 function describeFate(
-  { action, backedUpAt, copiedAt = '', disk = 'Image', message = '', to = '' }: PredictedOutcome,
+  { action, backedUpAt, copiedAt = '', disk = 'Image', message = '', to = '' }: InstanceOutcome,
   nowMs: number,
 ): readonly string[] {
   const ageOf = (time: string): string => {

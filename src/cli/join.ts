@@ -3,7 +3,7 @@ import { findUserProblem } from '../base/find-user-problem.ts';
 import { readSecret } from '../base/read-secret.ts';
 import { discoverToken } from './shared/discovery/discover-token.ts';
 import { withPort } from './init/addresses.ts';
-import { carryOut } from './init/carry-out.ts';
+import { applyInitPlan } from './init/apply-init-plan.ts';
 import { findDaemon } from './init/daemon.ts';
 import { detectHost } from './init/detect-host.ts';
 import { UsageError } from '../base/usage-error.ts';
@@ -33,7 +33,10 @@ export async function joinHost(flags: JoinFlags): Promise<void> {
   const by = {
     token: token ?? (await discoverToken({ ...flags, name, address, report, askPassphrase: readSecret })),
   };
-  await carryOut({ kind: 'join', by, address, memberConfig: [] }, { daemon: findDaemon(), dataDir, report });
+  await applyInitPlan(
+    { kind: 'join', by, address, memberConfig: [] },
+    { daemon: findDaemon(), dataDir, report },
+  );
 }
 
 function refuseOtherName(granted: string, wanted = granted): void {

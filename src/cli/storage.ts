@@ -12,7 +12,7 @@ import { createListCommand } from './shared/list-command.ts';
 import { formatObject, type Column } from './shared/output.ts';
 import { UsageError } from '../base/usage-error.ts';
 import { waitUntilCreated } from './shared/wait-until-ready.ts';
-import { readKeyValues } from '../lxd/words/key-values.ts';
+import { readKeyValues } from '../lxd/arguments/key-values.ts';
 import { readPoolSettings } from '../lxd/pool-settings.ts';
 import { readInput, type InputFlags } from './shared/forms/read-input.ts';
 import { editObject } from './shared/forms/edit-object.ts';

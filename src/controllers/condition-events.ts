@@ -5,7 +5,7 @@ import type { Clock } from '../base/clock.ts';
 import { isDeleting } from '../reconcilers/finalizers.ts';
 import type { Informer } from '../runtime/informer.ts';
 import type { EventRecorder } from '../runtime/record-event.ts';
-import type { ConditionNews } from './run-steps.ts';
+import type { ConditionChange } from './run-steps.ts';
 
 export interface Reconcilable extends KubernetesObject {
   status?: { conditions?: Condition[] | undefined; observedGeneration?: number | undefined } | undefined;
@@ -13,7 +13,7 @@ export interface Reconcilable extends KubernetesObject {
 
 /** Turns changed conditions into Events. */
 export interface ConditionEvents<T extends Reconcilable> {
-  report(stored: T, changed: readonly ConditionNews[]): void;
+  report(stored: T, changed: readonly ConditionChange[]): void;
   /** Discards the pending Events. */
   close(): void;
 }

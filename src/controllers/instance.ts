@@ -16,7 +16,7 @@ import { networksOf, poolsOf } from '../reconcilers/instance/devices.ts';
 import { finalizer, type FinalizerDeps } from '../reconcilers/instance/finalizer.ts';
 import { findDesiredMember } from '../reconcilers/instance/desired-member.ts';
 import { move, retryMove } from '../reconcilers/instance/move.ts';
-import { takeOver, type TakeOverDeps } from '../reconcilers/instance/rename.ts';
+import { takeOver, type RenameTargetDeps } from '../reconcilers/instance/rename.ts';
 import { summarizeUnknown } from '../reconcilers/instance/unknown.ts';
 import { unpin } from '../reconcilers/instance/unpin.ts';
 import { summarizeUnplaced, placement, type PlacementDeps } from '../reconcilers/instance/placement.ts';
@@ -26,7 +26,7 @@ import { withMove } from '../reconcilers/move/describe.ts';
 import type { MoveDeps } from '../reconcilers/move/move-deps.ts';
 import type { Informer } from '../runtime/informer.ts';
 import { burstKeys, type KeyStream } from '../runtime/key-stream.ts';
-import { isNewsToUsers, isOtherSpec } from '../runtime/what-changed.ts';
+import { affectsDependents, isOtherSpec } from '../runtime/what-changed.ts';
 import { createController, type Controller, type ControllerTools } from './controller.ts';
 import { listCarriedVolumes } from './views/carried-volumes.ts';
 import { onCapacity } from './views/on-capacity.ts';
@@ -41,7 +41,7 @@ export type InstanceDeps = DeletionDeps &
   MoveDeps &
   PlacementDeps &
   ResolvedDeps &
-  TakeOverDeps;
+  RenameTargetDeps;
 
 export function createInstanceController(world: World, tools: ControllerTools): Controller {
   const { informers, assumed } = world;
@@ -78,7 +78,7 @@ export function createInstanceController(world: World, tools: ControllerTools): 
           concerns: (instance) => findDesiredMember(instance) !== undefined,
         }),
         onChange(images, instances, clock, {
-          when: isNewsToUsers,
+          when: affectsDependents,
           // A placed instance is not affected by the image's spread to more members.
           concerns: (instance, change) =>
             (isUnsettled(instance) || isOtherSpec(change)) &&
@@ -93,15 +93,15 @@ export function createInstanceController(world: World, tools: ControllerTools): 
               nic?.acls?.includes(parseKey(change.key).name),
             ),
         }),
-        onUnblocked(storagePools, instances, clock, { when: isNewsToUsers, waits: mayGoOn }),
-        onUnblocked(networks, instances, clock, { when: isNewsToUsers, waits: mayGoOn }),
+        onUnblocked(storagePools, instances, clock, { when: affectsDependents, waits: mayGoOn }),
+        onUnblocked(networks, instances, clock, { when: affectsDependents, waits: mayGoOn }),
         onUnblocked(storageVolumes, instances, clock, {
-          when: isNewsToUsers,
+          when: affectsDependents,
           waits: (instance) => mayGoOn(instance) || instance.status?.move?.volumes !== undefined,
         }),
         onUnblocked(placementGroups, instances, clock, { when: isOtherSpec, waits: mayGoOn }),
         onUnblocked(informers.restrictions, instances, clock, { when: isOtherSpec, waits: mayGoOn }),
-        onUnblocked(clusterGroups, instances, clock, { when: isNewsToUsers, waits: mayGoOn }),
+        onUnblocked(clusterGroups, instances, clock, { when: affectsDependents, waits: mayGoOn }),
         // Running instances need no requeue: their members check the cluster's grants themselves.
         onUnblocked(clusters, instances, clock, { when: isOtherSpec, waits: mayGoOn }),
         onUnblocked(snapshots, instances, clock, {

@@ -12,14 +12,14 @@ export interface StepsResult {
   /** Requeue after this time. */
   readonly recheckMs?: number;
   /** The conditions whose status or reason changed. */
-  readonly changed: readonly ConditionNews[];
+  readonly changed: readonly ConditionChange[];
   /** The outcome of the first unsettled step. Later steps did not run. */
   readonly unsettled?: ConditionText;
   /** The error that a step threw. The draft should still be committed. */
   readonly error?: unknown;
 }
 
-export interface ConditionNews {
+export interface ConditionChange {
   readonly condition: Condition;
   readonly isProblem: boolean;
   readonly isBookkeeping: boolean;
@@ -36,7 +36,7 @@ export async function runSteps<T extends HasConditions, Deps>(
   nowMs: number,
   signal: AbortSignal,
 ): Promise<StepsResult> {
-  const changed: ConditionNews[] = [];
+  const changed: ConditionChange[] = [];
   const note = (
     { condition: type, isBookkeeping = false, progressReasons = [] }: Step<T, Deps>,
     conditionText: ConditionText,

@@ -20,7 +20,7 @@ import { rescued } from '../reconcilers/storagevolume/rescued.ts';
 import { scope } from '../reconcilers/storagevolume/scope.ts';
 import { sharing, type SharingDeps } from '../reconcilers/storagevolume/sharing.ts';
 import { relatedKeys, periodicKeys } from '../runtime/key-stream.ts';
-import { isNewsToUsers, isOtherSpec } from '../runtime/what-changed.ts';
+import { affectsDependents, isOtherSpec } from '../runtime/what-changed.ts';
 import { createController, type Controller, type ControllerTools } from './controller.ts';
 import { listSameNamedVolumes } from './views/carried-volumes.ts';
 import { viewMaintenance } from './views/maintenance-view.ts';
@@ -103,7 +103,7 @@ export function createStorageVolumeController(world: World, tools: ControllerToo
           concerns: ({ spec }, { key }) => spec.pool === key,
         }),
         onUnblocked(informers.storagePools, storageVolumes, clock, {
-          when: isNewsToUsers,
+          when: affectsDependents,
           waits: (volume) => isArriving(volume) || cannotMove(volume),
         }),
         onUnblocked(informers.clusters, storageVolumes, clock, {

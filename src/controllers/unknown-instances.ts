@@ -2,7 +2,7 @@ import type { Instance } from '../api/generated/instance.ts';
 import { instances as resource } from '../api/generated/resources.ts';
 import { isMemberOffline } from '../api/healing/is-member-offline.ts';
 import type { Draft } from '../reconcilers/draft.ts';
-import { looksKnown, reportUnknown } from '../reconcilers/instance/unknown.ts';
+import { showsStaleState, reportUnknown } from '../reconcilers/instance/unknown.ts';
 import { mergeKeys, ownKeys, relatedKeys } from '../runtime/key-stream.ts';
 import { commitDraft } from './commit-draft.ts';
 import type { Controller, ControllerTools } from './controller.ts';
@@ -18,7 +18,7 @@ export function createUnknownInstancesController(
   tools: ControllerTools,
 ): Controller {
   const { clusterApi, clock } = tools;
-  const isDue = (instance: Instance): boolean => looksKnown(instance, (member) => members.get(member));
+  const isDue = (instance: Instance): boolean => showsStaleState(instance, (member) => members.get(member));
   const keys = mergeKeys(
     ownKeys(instances, ({ after }) => after !== undefined && isDue(after)),
     relatedKeys(members, ({ key, before, after }) =>

@@ -6,7 +6,7 @@ import { OperatorError } from '../base/operator-error.ts';
 import { readVersion } from '../base/release-root.ts';
 import { parseAddress } from '../membership/client/address.ts';
 import type { MemberConfigEntry } from '../membership/client/join-protocol.ts';
-import { MemberRemovedError } from '../membership/standing/member-removed-error.ts';
+import { MemberRemovedError } from '../membership/validity/member-removed-error.ts';
 import { addDisasterCommands } from './commands/cluster/disaster-commands.ts';
 import type { InitFlags } from './commands/init.ts';
 import type { JoinFlags } from './commands/join.ts';

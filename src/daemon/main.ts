@@ -2,7 +2,7 @@
 import { CommanderError } from 'commander';
 import { describeError } from '../base/describe-error.ts';
 import { OperatorError } from '../base/operator-error.ts';
-import { MemberRemovedError } from '../membership/standing/member-removed-error.ts';
+import { MemberRemovedError } from '../membership/validity/member-removed-error.ts';
 import { buildProgram } from './build-program.ts';
 
 function report(error: unknown): number {

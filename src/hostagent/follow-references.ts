@@ -7,7 +7,7 @@ import { isTakenFrom } from '../api/placement/move.ts';
 import { keyInNamespaceOf, keyOf } from '../api/resource.ts';
 import type { Informer, InformerChange } from '../runtime/informer.ts';
 import { mergeKeys, relatedKeys, type KeyStream } from '../runtime/key-stream.ts';
-import { bothSides, isNewsToUsers, isOtherSpec } from '../runtime/what-changed.ts';
+import { bothSides, affectsDependents, isOtherSpec } from '../runtime/what-changed.ts';
 import type { AgentTools } from './agent-tools.ts';
 import type { AgentInformers } from './informers.ts';
 import { concernsNetworks } from './instance/spec/network-ports.ts';
@@ -52,8 +52,8 @@ export function followReferences(informers: AgentInformers, { clock, memberName 
     on(profiles, isOtherSpec, ({ spec }, { name }) => instanceProfiles(spec).includes(name)),
     on(pools, servesThis, () => true),
     on(networks, servesThis, (one, { name }) => hasDevice(one, ({ nic }) => nic?.network === name)),
-    on(volumes, isNewsToUsers, usesVolume),
-    on(clusterVolumes, isNewsToUsers, usesVolume),
+    on(volumes, affectsDependents, usesVolume),
+    on(clusterVolumes, affectsDependents, usesVolume),
     // A volume that a failed or cancelled live move leaves here can be attached again.
     relatedKeys(leaving, ({ before, after }) => {
       const freed = listTaken(before).filter((name) => !listTaken(after).includes(name));

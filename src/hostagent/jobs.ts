@@ -107,7 +107,7 @@ export function createJobs(options: JobsOptions): Jobs {
     return stack.move();
   }
 
-  async function carryOut(request: JobRequest, job: Job, work: Work): Promise<void> {
+  async function runJob(request: JobRequest, job: Job, work: Work): Promise<void> {
     const { on, alsoOn = [] } = request;
     const signal = AbortSignal.any([stop, job.controller.signal]);
     try {
@@ -144,7 +144,7 @@ export function createJobs(options: JobsOptions): Jobs {
       ended: Promise.resolve(),
     };
     for (const subject of [on, ...alsoOn]) jobs.set(subject, job);
-    job.ended = carryOut(request, job, work);
+    job.ended = runJob(request, job, work);
     return job.progress;
   }
 

@@ -13,8 +13,8 @@ import { subnetsOfSpan } from '../base/net/address-ranges.ts';
 import { UsageError } from '../base/usage-error.ts';
 import { KeyError } from './key-error.ts';
 import type { Values } from './lxd-objects.ts';
-import { readKeyValues } from './words/key-values.ts';
-import { splitList } from './words/split-list.ts';
+import { readKeyValues } from './arguments/key-values.ts';
+import { splitList } from './arguments/split-list.ts';
 
 const actions = { allow: 'Allow', drop: 'Drop', reject: 'Reject' } as const;
 const protocols = { tcp: 'TCP', udp: 'UDP', icmp4: 'ICMP', icmp6: 'ICMPv6' } as const;

@@ -2,7 +2,7 @@ import type { NetworkForwardPort } from '../api/generated/network-forward.ts';
 import { UsageError } from '../base/usage-error.ts';
 import { formatRange, parseRange, withoutEmpty } from './acl-rule.ts';
 import type { Values } from './lxd-objects.ts';
-import { splitList } from './words/split-list.ts';
+import { splitList } from './arguments/split-list.ts';
 
 const maxPairs = 1_000;
 

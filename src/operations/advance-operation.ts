@@ -11,7 +11,7 @@ import {
   storageVolumes,
 } from '../api/generated/resources.ts';
 import type { KubernetesObject } from '../api/meta.ts';
-import { bringsBack, restoresVolumes } from '../api/operation.ts';
+import { usesBackupRestore, restoresVolumes } from '../api/operation.ts';
 import { readyCondition, reportCondition } from '../api/report-condition.ts';
 import type { Resource } from '../api/resource.ts';
 import { snapshotSources } from '../api/storage/snapshot-source.ts';
@@ -47,7 +47,7 @@ export async function advanceOperation(
   nowMs: number,
   signal: AbortSignal,
 ): Promise<OperationStatus> {
-  if (bringsBack(operation.spec) || restoresVolumes(operation.spec))
+  if (usesBackupRestore(operation.spec) || restoresVolumes(operation.spec))
     return report(operation, await advanceBackupRestore(clients.own, operation, nowMs, signal), nowMs);
   const isCleanup = operation.status?.outcome !== undefined;
   for (let writes = 1; ; writes += 1) {

@@ -14,7 +14,7 @@ export function isOtherSpec({ before, after }: InformerChange<KubernetesObject>)
  * Whether a change matters to the object's users. Ignores the `InUse` condition, which is informational: otherwise each new
  * user would requeue all the others.
  */
-export function isNewsToUsers(change: InformerChange<Reported>): boolean {
+export function affectsDependents(change: InformerChange<Reported>): boolean {
   return isOtherSpec(change) || !isDeepStrictEqual(reportOf(change.before), reportOf(change.after));
 }
 

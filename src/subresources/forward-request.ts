@@ -14,7 +14,7 @@ import type { PeerDirectory } from '../consensus/membership/membership.ts';
 import { unreachable } from '../runtime/to-api-error.ts';
 import type { MemberConnections } from './member-connections.ts';
 
-export interface Surroundings {
+export interface ForwardingContext {
   /** The connections to other members, whose identity must be allowed to impersonate users. */
   readonly connections: MemberConnections;
   readonly peers: Pick<PeerDirectory, 'findByName'>;
@@ -26,10 +26,10 @@ export interface ServingDeps<More = unknown> {
   readonly memberName: string;
   readonly clock: Clock;
   /** Returns undefined until the host agent has started. */
-  readonly find: () => (More & Surroundings) | undefined;
+  readonly find: () => (More & ForwardingContext) | undefined;
 }
 
-export interface ForwardDeps extends Surroundings {
+export interface ForwardDeps extends ForwardingContext {
   readonly memberName: string;
   readonly clock: Clock;
   /** The object's kind, for messages. The default is "instance". */

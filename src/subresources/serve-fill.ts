@@ -2,7 +2,7 @@ import { apiError } from '../api/api-error.ts';
 import type { Instance } from '../api/generated/instance.ts';
 import { instances, storageVolumes } from '../api/generated/resources.ts';
 import type { StorageVolume } from '../api/generated/storage-volume.ts';
-import { adoptionHold, type FillNews, type FillOrder } from '../api/instance/adoption.ts';
+import { adoptionHold, type FillProgress, type FillOrder } from '../api/instance/adoption.ts';
 import { musterGroup } from '../api/meta.ts';
 import { mastersGroup } from '../api/names.ts';
 import type {
@@ -58,7 +58,7 @@ async function serve(
   if (beingFilled.has(filled.volume))
     throw apiError('Conflict', `another "muster adopt" is filling the disk of ${metadata.name}`);
   beingFilled.add(filled.volume);
-  const report = (news: FillNews): boolean => asked.response.write(`${JSON.stringify(news)}\n`);
+  const report = (news: FillProgress): boolean => asked.response.write(`${JSON.stringify(news)}\n`);
   asked.response.writeHead(200, { 'content-type': 'application/x-ndjson' }).flushHeaders();
   try {
     report({

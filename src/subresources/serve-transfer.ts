@@ -33,13 +33,13 @@ import {
 } from '../hostagent/transfer/remote-source.ts';
 import { aboutSnapshot, parseCall, type TransferCall } from '../hostagent/transfer/volume-transfer.ts';
 import { volumeIdOf } from '../hostagent/volume/volume-id.ts';
-import { forwardRequest, type Surroundings } from './forward-request.ts';
+import { forwardRequest, type ForwardingContext } from './forward-request.ts';
 
 export interface TransferDeps {
   readonly memberName: string;
   /** Returns undefined until the host agent has started. */
   readonly findHost: () => Host | undefined;
-  readonly findSurroundings: () => Surroundings | undefined;
+  readonly findSurroundings: () => ForwardingContext | undefined;
   /** Whether the ClusterLink has `spec.liveMoves` now. */
   readonly allowsLiveMoves: (link: string, signal: AbortSignal) => Promise<boolean>;
   readonly clock: Clock;

@@ -7,7 +7,7 @@ import { listReferringKinds } from '../../src/api/references/find-references.ts'
 import { memoize } from '../../src/base/memoize.ts';
 import { identify, referTo, type AnyResource, type Reference } from '../model/kinds.ts';
 import { listNeeds, isShownNeed } from '../model/needs.ts';
-import { isProblem, standingOf, type Standing } from '../../src/api/standing.ts';
+import { isProblem, statusSummaryOf, type StatusSummary } from '../../src/api/status-summary.ts';
 import { nowMs } from '../model/now.ts';
 import { namespace as chosenNamespace } from './namespace.ts';
 import { findObject, getObject, listObjects } from './objects.ts';
@@ -21,22 +21,22 @@ export function needsOf(object: KubernetesObject): readonly Reference[] {
   return listNeeds(object, profilesInNamespaceOf(object));
 }
 
-export function standingAt(reference: Reference): Standing {
+export function standingAt(reference: Reference): StatusSummary {
   const { object, isMissing } = findObject(reference);
-  if (object !== undefined) return standingOf(object);
+  if (object !== undefined) return statusSummaryOf(object);
   return isMissing ? { tone: 'bad', word: 'Missing', reason: 'not found' } : { tone: 'idle', word: '' };
 }
 
 export interface Cause {
   readonly reference: Reference;
-  readonly standing: Standing;
+  readonly standing: StatusSummary;
 }
 
 const maxCauses = 4;
 
 /** Returns the chain of causes for an object that is not ready: its first unhealthy dependency, then that one's, and so on. */
 export function findCauses(object: KubernetesObject, seen: readonly string[] = []): readonly Cause[] {
-  if (standingOf(object).reason === undefined || seen.length === maxCauses) return [];
+  if (statusSummaryOf(object).reason === undefined || seen.length === maxCauses) return [];
   const cause = needsOf(object)
     .filter((reference) => !seen.includes(identify(reference)))
     .map((reference) => ({ reference, standing: standingAt(reference) }))

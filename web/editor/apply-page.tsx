@@ -15,7 +15,7 @@ import { approve } from '../objects/commit.tsx';
 import { editablePart, listFineChanges, withValue, type Change } from '../model/changes.ts';
 import { referTo, type AnyResource } from '../model/kinds.ts';
 import { listOwners, type FieldOwner } from '../model/owners.ts';
-import type { Standing } from '../../src/api/standing.ts';
+import type { StatusSummary } from '../../src/api/status-summary.ts';
 import { count } from '../model/words.ts';
 import { Button } from '../widgets/button.tsx';
 import { Badge, Card, ObjectLink, PageHead } from '../widgets/parts.tsx';
@@ -25,7 +25,7 @@ import { PlanEffects } from './plan-effects.tsx';
 import { CodeEditor } from './object-editor.tsx';
 import { parseYaml, type Parsed } from './yaml.ts';
 
-interface Step extends Standing {
+interface Step extends StatusSummary {
   readonly title: string;
   readonly target?: Write;
   readonly changes?: readonly Change[];

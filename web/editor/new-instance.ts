@@ -13,7 +13,7 @@ import { tryWrite } from '../api/write.ts';
 import { toCreate } from '../model/writes.ts';
 import { create } from '../objects/commit.tsx';
 import { withValue } from '../model/changes.ts';
-import { standingOf } from '../../src/api/standing.ts';
+import { statusSummaryOf } from '../../src/api/status-summary.ts';
 import { defaultRemoteImage } from './instance-form.tsx';
 
 /** Returns a valid new instance, from `?image=` or like the instance in `?from=`. Undefined until the lists are loaded. */
@@ -22,7 +22,7 @@ export function proposeInstance(): Instance | undefined {
   const known = listObjects(images, namespace);
   const taken = listObjects(instances, namespace);
   if (!known.isLoaded || !taken.isLoaded) return undefined;
-  const usable = known.items.filter((one) => standingOf(one).tone === 'good');
+  const usable = known.items.filter((one) => statusSummaryOf(one).tone === 'good');
   const image =
     getObject(images, readQuery('image'), namespace) ?? usable.find((one) => imageType(one) === 'container');
   const like = getObject(instances, readQuery('from'), namespace);

@@ -1,7 +1,7 @@
 import { describeEffect, effectLabels, levelOfEffects, type PlanLevel } from '../../src/api/plan.ts';
 import { formatKey } from '../../src/api/resource.ts';
 import { listConsequences, type Effects } from '../model/effects.ts';
-import type { Tone } from '../../src/api/standing.ts';
+import type { Tone } from '../../src/api/status-summary.ts';
 import { capitalize, count } from '../model/words.ts';
 import { Badge, SmallTable } from '../widgets/parts.tsx';
 

@@ -1,7 +1,7 @@
 // The rows of a list: its objects filtered, sorted and grouped as the URL specifies.
 import type { KubernetesObject } from '../../src/api/meta.ts';
 import { ownProperty } from '../../src/base/json-object.ts';
-import { isProblem } from '../../src/api/standing.ts';
+import { isProblem } from '../../src/api/status-summary.ts';
 import { toSortKey } from './words.ts';
 
 export interface Field<T> {

@@ -3,7 +3,7 @@ import type { KubernetesObject } from '../../src/api/meta.ts';
 import { isOwnComponent } from '../../src/api/names.ts';
 import { identify, type Reference } from './kinds.ts';
 import { listOwnedFields, listOwners, pageManagerPrefix } from './owners.ts';
-import { listConditions, type Tone } from '../../src/api/standing.ts';
+import { listConditions, type Tone } from '../../src/api/status-summary.ts';
 
 export interface Moment {
   readonly atMs: number;

@@ -4,7 +4,7 @@ import { namespace } from '../api/namespace.ts';
 import { findCauses } from '../api/relations.ts';
 import { isEmptyList } from '../model/form-texts.ts';
 import { refer, referTo, type AnyResource } from '../model/kinds.ts';
-import { standingOf } from '../../src/api/standing.ts';
+import { statusSummaryOf } from '../../src/api/status-summary.ts';
 import { formatValue, spellOut } from '../model/words.ts';
 import { Ago, Badge, ObjectLink } from '../widgets/parts.tsx';
 import type { Column, View } from './view.ts';
@@ -49,9 +49,9 @@ export const stateColumn: AnyColumn = {
   key: 'state',
   title: 'State',
   width: 8.5,
-  text: (object) => standingOf(object).word,
+  text: (object) => statusSummaryOf(object).word,
   draw(object) {
-    const standing = standingOf(object);
+    const standing = statusSummaryOf(object);
     const cause = findCauses(object).findLast(
       (one) => standing.reason?.includes(one.standing.reason ?? '') !== true,
     );

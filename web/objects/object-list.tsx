@@ -13,7 +13,7 @@ import { findObstacle } from '../api/rights.ts';
 import { referTo, nameForKubectl } from '../model/kinds.ts';
 import { linkToNew } from '../model/links.ts';
 import { groupRows, parseFilter, selectObjects } from '../model/rows.ts';
-import { standingOf } from '../../src/api/standing.ts';
+import { statusSummaryOf } from '../../src/api/status-summary.ts';
 import { capitalize, formatCommand, spellOut, spellWithin, pluralOf } from '../model/words.ts';
 import { Button, Command } from '../widgets/button.tsx';
 import { closeDialog, Dialog, showDialog } from '../widgets/dialog.tsx';
@@ -289,7 +289,7 @@ function Panel({ view, object }: { readonly view: View; readonly object: Kuberne
         <h2>
           <ObjectLink to={referTo(view.resource, object)}>{nameClearly(object.metadata)}</ObjectLink>
         </h2>
-        <Badge standing={standingOf(object)} />
+        <Badge standing={statusSummaryOf(object)} />
         <Button label="Close" icon={X} isIconOnly look="quiet" onPress={() => setQuery({ open: '' })} />
       </div>
       <Overview key={keyOf(object)} view={view} object={object} />

@@ -4,7 +4,7 @@ import type { KubernetesObject } from '../../src/api/meta.ts';
 import { findObject } from '../api/objects.ts';
 import type { Reference } from '../model/kinds.ts';
 import { linkTo, linkToList } from '../model/links.ts';
-import { standingOf } from '../../src/api/standing.ts';
+import { statusSummaryOf } from '../../src/api/status-summary.ts';
 import { spellOut } from '../model/words.ts';
 import { Button } from '../widgets/button.tsx';
 import { useKeys } from '../widgets/keys.ts';
@@ -50,7 +50,7 @@ export function ObjectPage({ view, reference, tab }: ObjectPageProps) {
   return (
     <div class="page">
       {crumbs}
-      <PageHead title={name} note={<Badge standing={standingOf(object)} />}>
+      <PageHead title={name} note={<Badge standing={statusSummaryOf(object)} />}>
         {undo !== undefined && <Button label="Revert my change" icon={Undo2} look="quiet" onPress={undo} />}
         <Actions view={view} objects={[object]} />
       </PageHead>

@@ -7,7 +7,7 @@ import type { KubernetesObject } from '../../src/api/meta.ts';
 import { keyOf } from '../../src/api/resource.ts';
 import { setQuery } from '../api/address.ts';
 import { Heading, type Row } from '../model/rows.ts';
-import { standingOf } from '../../src/api/standing.ts';
+import { statusSummaryOf } from '../../src/api/status-summary.ts';
 import { Icon } from '../widgets/icon.tsx';
 import { useKeys } from '../widgets/keys.ts';
 import { Actions, findKeyAction } from './actions.tsx';
@@ -185,7 +185,7 @@ function RowCells({ view, columns, selection, object, index, isOpen, isHurried }
   const lookInside = (): void => setQuery({ open: isOpen ? '' : keyOf(object) });
   return (
     <tr
-      class={`${isOpen || isSelected ? 'marked' : ''} ${standingOf(object).reason ? 'explained' : ''}`}
+      class={`${isOpen || isSelected ? 'marked' : ''} ${statusSummaryOf(object).reason ? 'explained' : ''}`}
 
       aria-rowindex={index + 2}
       onClick={({ target }) => {

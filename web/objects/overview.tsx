@@ -5,7 +5,7 @@ import { listFineChanges } from '../model/changes.ts';
 import { isEmptyList, summarize } from '../model/form-texts.ts';
 import { identify, referTo, type Reference } from '../model/kinds.ts';
 import { linkToList } from '../model/links.ts';
-import { listConditions, standingOf } from '../../src/api/standing.ts';
+import { listConditions, statusSummaryOf } from '../../src/api/status-summary.ts';
 import { capitalize, formatValue, labelField, spellOut } from '../model/words.ts';
 import { Ago, Badge, Card, Dot, Facts, Notice, ObjectLink, SmallTable } from '../widgets/parts.tsx';
 import type { View } from './view.ts';
@@ -42,7 +42,7 @@ export function Overview({ view, object }: OverviewProps) {
 
 /** Shows the object's own reason, then that of its dependency, and so on to the root cause. */
 function Why({ object }: { readonly object: KubernetesObject }) {
-  const { tone, reason } = standingOf(object);
+  const { tone, reason } = statusSummaryOf(object);
   if (reason === undefined) return null;
   const causes = findCauses(object);
   // Many reasons end with their cause's reason, which the next line shows, so strip that.

@@ -12,7 +12,7 @@ import { describeError } from '../api/request.ts';
 import { usageOf } from '../api/usage.ts';
 import { referTo } from '../model/kinds.ts';
 import { linkToList } from '../model/links.ts';
-import { isProblem, standingOf, type Tone } from '../../src/api/standing.ts';
+import { isProblem, statusSummaryOf, type Tone } from '../../src/api/status-summary.ts';
 import { count } from '../model/words.ts';
 import { drawLoad } from '../views/member/member-view.tsx';
 import { planFor } from '../views/member/review.ts';
@@ -118,7 +118,7 @@ function MemberBox({ member, own, onPoint }: BoxProps) {
     metadata: { name },
     status,
   } = member;
-  const standing = standingOf(member);
+  const standing = statusSummaryOf(member);
   const role = status?.roles?.includes('database-leader') === true ? 'leader' : status?.databaseRole;
   const shown =
     own.length <= maxSquares
@@ -148,8 +148,8 @@ function MemberBox({ member, own, onPoint }: BoxProps) {
         {shown.map((one) => (
           <span
             key={keyOf(one)}
-            class={standingOf(one).tone}
-            title={`${keyOf(one)}: ${standingOf(one).word}`}
+            class={statusSummaryOf(one).tone}
+            title={`${keyOf(one)}: ${statusSummaryOf(one).word}`}
             onClick={() => openObject(instances, one)}
           />
         ))}

@@ -10,7 +10,7 @@ import { session } from '../api/session.ts';
 import { usageOf } from '../api/usage.ts';
 import { referTo } from '../model/kinds.ts';
 import { linkToList, linkToPage } from '../model/links.ts';
-import { listConditions, standingOf, type Tone } from '../../src/api/standing.ts';
+import { listConditions, statusSummaryOf, type Tone } from '../../src/api/status-summary.ts';
 import { timeOf } from '../model/time-line.ts';
 import { count, formatCpu, spellOut } from '../model/words.ts';
 import { stateColumn } from '../objects/columns.tsx';
@@ -87,7 +87,7 @@ function sumUp(
 ): { readonly tone: Tone; readonly text: string } {
   if (session.value?.hasQuorum === false)
     return { tone: 'bad', text: 'The cluster has no quorum. Showing the last known state.' };
-  const away = all.filter((one) => standingOf(one).tone === 'bad').length;
+  const away = all.filter((one) => statusSummaryOf(one).tone === 'bad').length;
   const running = placed.filter(({ status }) => status?.state === 'Running').length;
   const open = problems.value.length;
   const parts = [
@@ -102,7 +102,7 @@ function sumUp(
 
 /** The state of an instance that runs would hide why it is listed. */
 function drawProblem(object: KubernetesObject) {
-  const { tone, word, reason = '' } = standingOf(object);
+  const { tone, word, reason = '' } = statusSummaryOf(object);
   if (tone !== 'warn' || !['Running', 'Stopped'].includes(word)) return stateColumn.draw?.(object);
   const isAtRisk =
     findCondition({ conditions: listConditions(object) }, survivableCondition)?.message === reason;
@@ -184,7 +184,7 @@ function LastChanges() {
           .slice(0, 6)
           .map(({ event, atMs }) => [
             <Involved event={event} />,
-            <Badge standing={standingOf(event)} />,
+            <Badge standing={statusSummaryOf(event)} />,
             <Ago at={atMs} />,
           ])}
         empty="No recent events."

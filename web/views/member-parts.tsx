@@ -2,7 +2,7 @@
 import { members } from '../../src/api/generated/resources.ts';
 import type { KubernetesObject } from '../../src/api/meta.ts';
 import { refer } from '../model/kinds.ts';
-import type { Tone } from '../../src/api/standing.ts';
+import type { Tone } from '../../src/api/status-summary.ts';
 import type { Column } from '../objects/view.ts';
 import { Badge, Card, ObjectLink, SmallTable } from '../widgets/parts.tsx';
 

@@ -2,7 +2,7 @@ import type { KubernetesObject } from '../../src/api/meta.ts';
 import { valueAt } from '../../src/base/json-object.ts';
 import { describeError } from '../api/request.ts';
 import { historyOf, usageOf } from '../api/usage.ts';
-import { standingOf } from '../../src/api/standing.ts';
+import { statusSummaryOf } from '../../src/api/status-summary.ts';
 import { capitalize, formatCpu, formatSize } from '../model/words.ts';
 import type { Column } from '../objects/view.ts';
 import { UsageCharts } from '../widgets/chart.tsx';
@@ -30,7 +30,7 @@ export const usageColumns: readonly Column<KubernetesObject>[] = [
 /** The usage of an instance or a member. The member holds the samples, so there are none while it is offline. */
 export function UsageCard({ object }: { readonly object: KubernetesObject }) {
   const isPlaced = object.kind !== 'Instance' || valueAt(object, ['status', 'member']) !== undefined;
-  if (!isPlaced || ['Unknown', 'Offline', 'Joining', 'Deleting'].includes(standingOf(object).word))
+  if (!isPlaced || ['Unknown', 'Offline', 'Joining', 'Deleting'].includes(statusSummaryOf(object).word))
     return null;
   const { value, error } = historyOf(object);
   const now = usageOf(object);

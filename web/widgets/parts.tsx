@@ -4,7 +4,7 @@ import { useEffect, useLayoutEffect, useRef } from 'preact/hooks';
 
 import { linkTo } from '../model/links.ts';
 import type { Reference } from '../model/kinds.ts';
-import type { Standing, Tone } from '../../src/api/standing.ts';
+import type { StatusSummary, Tone } from '../../src/api/status-summary.ts';
 import { nowMs } from '../model/now.ts';
 import { formatSpan, formatSize } from '../model/words.ts';
 
@@ -29,7 +29,7 @@ export function Dot({ tone }: { readonly tone: Tone }) {
   return <span class={`dot ${tone}`} />;
 }
 
-export function Badge({ standing: { tone, word } }: { readonly standing: Standing }) {
+export function Badge({ standing: { tone, word } }: { readonly standing: StatusSummary }) {
   if (word === '') return null;
   return (
     <span class="badge">

@@ -26,7 +26,7 @@ export interface FillOrder {
  * One line of the `fill` response. The last line has an error, or reports whether the disk shares its data with the source
  * directory instead of holding a copy.
  */
-export type FillNews =
+export type FillProgress =
   { readonly error: string } | { readonly isShared: boolean } | { readonly progress: string };
 
 /** The `spec.from` of a container without an image. A VM needs none to start with an empty disk. */

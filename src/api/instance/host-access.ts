@@ -130,7 +130,10 @@ export interface Denial {
   readonly entry?: string;
 }
 
-type Asked = Pick<ExpandedInstance, 'devices' | 'isMachine' | 'linux' | 'raw' | 'resources' | 'security'>;
+type RequestedSettings = Pick<
+  ExpandedInstance,
+  'devices' | 'isMachine' | 'linux' | 'raw' | 'resources' | 'security'
+>;
 
 function deny(isDenied: boolean, what: string, field: Denial['field'], entry?: string): readonly Denial[] {
   return isDenied ? [{ what, field, ...(entry !== undefined && { entry }) }] : [];
@@ -194,7 +197,7 @@ function listDeniedAddress(
   return deny(!isGranted, `the address ${address}`, 'addresses', address);
 }
 
-function listDeniedKernel({ linux, raw = {} }: Asked, access: HostAccess): readonly Denial[] {
+function listDeniedKernel({ linux, raw = {} }: RequestedSettings, access: HostAccess): readonly Denial[] {
   // modprobe treats dashes and underscores as equivalent.
   const modules = access.kernelModules.map((name) => name.replaceAll('-', '_'));
   const grantsModule = (name: string): boolean => modules.some((one) => fits(one, name.replaceAll('-', '_')));
@@ -220,7 +223,7 @@ function listDeniedIds({ type, host, count }: IdRange, access: HostAccess): read
 }
 
 /** Returns the host resources that an instance requests but was not granted. */
-export function listDenied(asked: Asked, access: HostAccess): readonly Denial[] {
+export function listDenied(asked: RequestedSettings, access: HostAccess): readonly Denial[] {
   const { devices, isMachine = false, resources, security } = asked;
   // A VM's TPM is not a host resource, so it needs no grant.
   const granted = { ...access, tpm: access.tpm || isMachine };

@@ -25,14 +25,14 @@ export function namesWindows(os = ''): boolean {
   return /windows/i.test(os);
 }
 
-interface Asked extends Pick<InstanceSpec, 'boot' | 'linux' | 'migration' | 'raw'> {
+interface RequestedSettings extends Pick<InstanceSpec, 'boot' | 'linux' | 'migration' | 'raw'> {
   readonly devices: ReadonlyMap<string, InstanceDevice>;
   readonly resources: InstanceResources;
   readonly security: InstanceSecurity;
 }
 
 /** Returns the requested settings and devices that a VM does not support. */
-export function findUnservedForMachine(asked: Asked): readonly string[] {
+export function findUnservedForMachine(asked: RequestedSettings): readonly string[] {
   const { devices, migration, resources } = asked;
   const countOf = (type: InstanceDevice['type']): number =>
     [...devices.values()].filter((device) => device.type === type).length;
@@ -62,7 +62,9 @@ export function findUnservedForMachine(asked: Asked): readonly string[] {
 }
 
 /** Describes the requested features that the instance's type does not support, or returns undefined if there are none. */
-export function describeUnserved(asked: Asked & { readonly isMachine?: true }): string | undefined {
+export function describeUnserved(
+  asked: RequestedSettings & { readonly isMachine?: true },
+): string | undefined {
   if (!asked.isMachine) {
     const card = [...asked.devices].find(([, { type, pci }]) => type === 'pci' || pci !== undefined);
     return card && `not supported for a container: the pci device "${card[0]}"`;

@@ -119,7 +119,7 @@ export function listForwardedPorts({ spec }: NetworkForward): readonly Forwarded
   return takesAll && spec.targets.length > 0 ? undefined : listOwnPorts({ spec });
 }
 
-export function hasPortTwice(forward: Pick<NetworkForward, 'spec'>): boolean {
+export function hasDuplicatePort(forward: Pick<NetworkForward, 'spec'>): boolean {
   const ports = listOwnPorts(forward);
   return ports.some((one, index) => ports.slice(index + 1).some((other) => overlap(one, other)));
 }

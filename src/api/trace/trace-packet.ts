@@ -4,7 +4,7 @@ import { sourcesOfNetwork, compilePolicy, hasPolicies } from '../policy/compile-
 import type { Direction } from '../policy/compiled-policy.ts';
 import { compileForwards } from '../policy/forwards.ts';
 import { evaluatePacket, type Packet } from '../policy/evaluate-packet.ts';
-import { findWay, type TraceStep } from './find-way.ts';
+import { findNetworkPath, type TraceStep } from './find-network-path.ts';
 import type { TraceNic, TraceWorld } from './trace-world.ts';
 
 /** The steps of a packet, up to the one that ends its path, if any. */
@@ -37,7 +37,12 @@ export function tracePacket(
 }
 
 function traceLeg(world: TraceWorld, from: TraceNic | undefined, { to, packet, step }: Leg): Trace {
-  const { source, steps } = findWay({ from, to, source: packet.source, isForwarded: step !== undefined });
+  const { source, steps } = findNetworkPath({
+    from,
+    to,
+    source: packet.source,
+    isForwarded: step !== undefined,
+  });
   const sends = from && { place: placeOf(from), what: `sends from ${packet.source}, ${describeNic(from)}` };
   const barred = from && !admitsNamespace(from.network, from.namespace);
   return [

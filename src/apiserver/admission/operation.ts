@@ -7,7 +7,7 @@ import { images, operations, snapshots } from '../../api/generated/resources.ts'
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
 import { musterGroup } from '../../api/meta.ts';
 import { controllersGroup, operationFinalizer } from '../../api/names.ts';
-import { bringsBack, nameTarget } from '../../api/operation.ts';
+import { usesBackupRestore, nameTarget } from '../../api/operation.ts';
 import { readDiskID } from '../../api/storage/disk-requests.ts';
 import { nameSource, snapshotSources } from '../../api/storage/snapshot-source.ts';
 import { valueAt } from '../../base/json-object.ts';
@@ -113,7 +113,7 @@ function checkRights(
   const { action, of } = spec;
   const common = { group: musterGroup, namespace: place.namespace ?? '' };
   const target = { ...common, resource: snapshotSources[of.kind].plural, name: of.name };
-  if (bringsBack(spec)) {
+  if (usesBackupRestore(spec)) {
     for (const right of listRestoreRights(spec)) checkRight(authorizer, user, { ...common, ...right });
     return;
   }
@@ -142,7 +142,7 @@ function checkFields(spec: OperationSpec, isController: boolean): readonly Statu
     const isAllowed = optional.includes(field) && (field !== 'request' || isController);
     return isSet && !isAllowed ? [fieldCause.forbidden(`spec.${field}`, `${action} does not use it`)] : [];
   });
-  if (of.kind === 'StorageVolume' && !['Restore', 'Copy'].includes(action) && !bringsBack(spec))
+  if (of.kind === 'StorageVolume' && !['Restore', 'Copy'].includes(action) && !usesBackupRestore(spec))
     causes.push(
       fieldCause.invalid(
         'spec.action',
@@ -164,7 +164,7 @@ function checkTarget(
 ): readonly StatusCause[] {
   const { diskID } = operation.spec;
   const of = { ...operation.spec.of, name: nameTarget(operation.spec) };
-  if (bringsBack(operation.spec)) {
+  if (usesBackupRestore(operation.spec)) {
     const causes = checkRestore(operation, target, view);
     if (causes.length > 0 || target === undefined) return causes;
   }

@@ -63,7 +63,7 @@ export function createBodyBudget(): { open(address: string): BodyHold } {
         holder: address,
         bytes: 0,
       };
-      const giveBack = (): void => {
+      const refund = (): void => {
         held[state.sender].change(state.holder, -state.bytes);
         state.bytes = 0;
       };
@@ -80,11 +80,11 @@ export function createBodyBudget(): { open(address: string): BodyHold } {
           state.bytes += bytes;
         },
         countAs(sender, user) {
-          giveBack();
+          refund();
           state.sender = sender;
           state.holder = user === undefined ? address : findRateLimitKey(user);
         },
-        [Symbol.dispose]: giveBack,
+        [Symbol.dispose]: refund,
       };
     },
   };

@@ -1,6 +1,6 @@
 import { readFile } from 'node:fs/promises';
 import { release } from 'node:os';
-import { isThere } from '../is-there.ts';
+import { isAccessible } from '../is-accessible.ts';
 import { isLxcfsRunning, type RunProgram } from '../lxcfs.ts';
 import { readShutdownUnitState } from '../shutdown-unit.ts';
 import { checkedModules, checkedSysctls, type HostSettings } from './check-host-settings.ts';
@@ -21,9 +21,9 @@ export async function readHostSettings(
   const isLocked = sysctls.get('kernel.modules_disabled') === 1;
   const missingModules: string[] = [];
   // Without module support, everything that the kernel has is built in, and most of that leaves no trace in /sys/module.
-  const isModular = await isThere('/proc/modules');
+  const isModular = await isAccessible('/proc/modules');
   for (const { name, evidence } of checkedModules) {
-    if (await isThere(evidence ?? `/sys/module/${name}`)) continue;
+    if (await isAccessible(evidence ?? `/sys/module/${name}`)) continue;
     const isAvailable = isModular ? await canLoad(run, name, isLocked) : evidence === undefined;
     if (!isAvailable) missingModules.push(name);
   }

@@ -1,12 +1,12 @@
 import { members } from '../../api/generated/resources.ts';
 import { describeError } from '../../base/describe-error.ts';
 import { plainLine } from '../../base/plain-line.ts';
-import { bringImage } from './bring-images.ts';
+import { adoptImage } from './adopt-images.ts';
 import { chooseGroups, listDisks, describeGroup, type Group } from './choose-groups.ts';
 import { findAddress } from './find-daemon.ts';
 import { findObstacle } from './find-obstacle.ts';
 import { formatPlan, listLeft } from './format-plan.ts';
-import { giveBack } from './give-back.ts';
+import { revertAdoption } from './revert-adoption.ts';
 import { returnBridge, handOverBridge } from './hand-over-bridge.ts';
 import { readKept } from './kept-config.ts';
 import { LxdApi } from './lxd-api.ts';
@@ -78,7 +78,7 @@ export function take(
         for (const instance of group.instances) await admitToBridges(adoption, instance);
         await takeGroup(adoption, group, { ...flags, member });
       }),
-      ...(flags.all === true ? plan.images : []).map((image) => () => bringImage(adoption, image)),
+      ...(flags.all === true ? plan.images : []).map((image) => () => adoptImage(adoption, image)),
     ]);
     if (groups.length > 0 && flags.prepare !== true)
       console.error('Run "muster adopt confirm" if everything works, or "muster adopt undo" to roll back.');
@@ -105,7 +105,7 @@ export function undo(
         }
         for (const instance of group.instances) await requireNoAdoptedCopy(adoption, instance);
         requireOldBridges(adoption, group);
-        await giveBack(adoption, group);
+        await revertAdoption(adoption, group);
         console.error(
           `${describeGroup(group)}: the original is back as it was at adoption; later writes remain in the stopped copy in Muster`,
         );

@@ -1,11 +1,11 @@
 import { createInterface } from 'node:readline';
-import type { FillNews, FillOrder } from '../../api/instance/adoption.ts';
+import type { FillProgress, FillOrder } from '../../api/instance/adoption.ts';
 import { resourcePath } from '../../api/resource.ts';
 import { briefLine } from '../../base/plain-line.ts';
 import { sendContent } from '../../runtime/send-content.ts';
 import type { Described } from '../../lxd/lxd-objects.ts';
 import { openProgressLine } from '../shared/progress-line.ts';
-import { chooseWay, locateOriginal, readIdBase } from './locate-original.ts';
+import { chooseCopyMethod, locateOriginal, readIdBase } from './locate-original.ts';
 import { resourceOf } from './new-side.ts';
 import { pathOf, readOriginal } from './old-side.ts';
 import type { Adoption } from './open-adoption.ts';
@@ -16,7 +16,7 @@ import { keepSnapshot, type MissingSnapshot } from './snapshots.ts';
 export async function fillDisk(adoption: Adoption, disk: Disk, pass: 'changing' | 'last'): Promise<boolean> {
   const { api, signal } = adoption;
   using _mounted =
-    chooseWay(adoption, disk) === 'mounted'
+    chooseCopyMethod(adoption, disk) === 'mounted'
       ? await api.holdMounted(pathOf(disk, '/sftp'), signal)
       : undefined;
   return await fill(adoption, disk, { pass, of: await readOriginal(adoption, disk) });
@@ -63,7 +63,7 @@ async function fill(
   using line = openProgressLine();
   try {
     for await (const text of createInterface({ input: response, signal })) {
-      const news = JSON.parse(text) as FillNews; // the format of the member's progress lines
+      const news = JSON.parse(text) as FillProgress; // the format of the member's progress lines
       if ('isShared' in news) return news.isShared;
       if ('error' in news) throw new Error(briefLine(news.error, 1_000));
       line.show(`${what}: ${news.progress}`);

@@ -1,6 +1,6 @@
 import { isApplication } from '../../lxd/translate-instance.ts';
 import { describeDisk, type Group } from './choose-groups.ts';
-import { chooseWay } from './locate-original.ts';
+import { chooseCopyMethod } from './locate-original.ts';
 import type { Adoption } from './open-adoption.ts';
 import { listHostWideSysctls } from './plan-host-access.ts';
 import type { PlannedInstance, PlannedVolume } from './plan.ts';
@@ -34,7 +34,7 @@ function evaluateVolume(sides: Sides, volume: PlannedVolume, { instances }: Grou
   const stranger = listUsers(volume).find((user) => !known.includes(user));
   if (stranger !== undefined)
     return `volume ${describeDisk(volume)} is used by ${stranger} in a way that Muster does not support; detach it in the source first`;
-  return volume.original.content_type === 'iso' && chooseWay(sides, volume) === 'export'
+  return volume.original.content_type === 'iso' && chooseCopyMethod(sides, volume) === 'export'
     ? `volume ${describeDisk(volume)} is an ISO image, which cannot be exported; detach it, and import its file with "muster volume import"`
     : undefined;
 }

@@ -8,11 +8,14 @@ import { defaultProject } from './read-inventory.ts';
  * How a disk is copied. `folders`: the disk and its snapshots are read from the host's directories. `mounted`: only the disk
  * is, and the snapshots are exported while the original runs. `export`: the disk is exported after the original has stopped.
  */
-export type Way = 'export' | 'folders' | 'mounted';
+export type CopyMethod = 'export' | 'folders' | 'mounted';
 
 const alwaysMounted = ['btrfs', 'dir'];
 
-export function chooseWay({ here, inventory }: Pick<Adoption, 'here' | 'inventory'>, disk: Disk): Way {
+export function chooseCopyMethod(
+  { here, inventory }: Pick<Adoption, 'here' | 'inventory'>,
+  disk: Disk,
+): CopyMethod {
   if (here === undefined || readIdBase(disk.original) === undefined) return 'export';
   const driver = inventory.pools.find(({ name }) => name === disk.pool)?.driver ?? '';
   if (alwaysMounted.includes(driver)) return 'folders';

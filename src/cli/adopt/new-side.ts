@@ -8,7 +8,7 @@ import { waitForInstance } from '../instance/shared/wait-for-instance.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import { waitForVolume } from '../volume/volume-access.ts';
 import { readKept } from './kept-config.ts';
-import { chooseWay, locateOriginal } from './locate-original.ts';
+import { chooseCopyMethod, locateOriginal } from './locate-original.ts';
 import { oldIdAnnotation, oldNameAnnotation, sourceLabel, stageAnnotation, type Stage } from './marks.ts';
 import { readCloudInitId } from './old-side.ts';
 import type { Adoption } from './open-adoption.ts';
@@ -110,7 +110,7 @@ async function findSize(
     ? disk.object.spec.type === 'virtual-machine'
     : disk.object.spec.contentType === 'block';
   if (!isBlock) return keepsLimit ? undefined : { size: undefined };
-  if (here !== undefined && chooseWay(adoption, disk) === 'folders') {
+  if (here !== undefined && chooseCopyMethod(adoption, disk) === 'folders') {
     const { pid, directory } = here.daemon;
     return { size: `${(await stat(`/proc/${pid}/root${directory}/${locateOriginal(disk)}/root.img`)).size}` };
   }

@@ -1,11 +1,11 @@
 import { systemClock } from '../../base/clock.ts';
 import { describeError } from '../../base/describe-error.ts';
-import { bringDiskByExport, bringSnapshotsByExport } from './bring-by-export.ts';
+import { importDiskByExport, importSnapshotsByExport } from './import-by-export.ts';
 import { listDisks, describeDisk, describeGroup, type Group } from './choose-groups.ts';
 import { fillDisk, fillSnapshots } from './fill-disk.ts';
-import { giveBack } from './give-back.ts';
+import { revertAdoption } from './revert-adoption.ts';
 import { readKept } from './kept-config.ts';
-import { chooseWay, readIdBase } from './locate-original.ts';
+import { chooseCopyMethod, readIdBase } from './locate-original.ts';
 import { isOurs, stageOf } from './marks.ts';
 import {
   buildHeld,
@@ -60,7 +60,7 @@ export async function takeGroup(adoption: Adoption, group: Group, flags: TakeFla
     console.error(`${describeGroup(group)}: ${describeError(error)}; rolling back`);
     const lasting = { ...adoption, signal: adoption.lasting };
     // While the adopted objects are still on hold, roll back without the cluster, which may be the cause of the failure.
-    if (isReleased) await giveBack(lasting, group);
+    if (isReleased) await revertAdoption(lasting, group);
     else for (const instance of group.instances) await unpark(lasting, instance);
     throw new Error(`${describeGroup(group)}: not adopted; the source is unchanged`);
   }
@@ -102,15 +102,15 @@ async function copyAhead(adoption: Adoption, disk: Disk, flags: TakeFlags): Prom
     await setStage(adoption, disk, 'copying');
   }
   if (flags.snapshots !== false) await bringSnapshots(adoption, disk);
-  if (chooseWay(adoption, disk) !== 'export') await fillDisk(adoption, disk, 'changing');
+  if (chooseCopyMethod(adoption, disk) !== 'export') await fillDisk(adoption, disk, 'changing');
 }
 
 async function bringSnapshots(adoption: Adoption, disk: Disk): Promise<void> {
   const missing = await listMissingSnapshots(adoption, disk);
   const areReadable =
-    chooseWay(adoption, disk) === 'folders' &&
+    chooseCopyMethod(adoption, disk) === 'folders' &&
     missing.every(({ original }) => readIdBase(original) !== undefined);
-  await (areReadable ? fillSnapshots : bringSnapshotsByExport)(adoption, disk, missing);
+  await (areReadable ? fillSnapshots : importSnapshotsByExport)(adoption, disk, missing);
 }
 
 async function stopAndCopy(adoption: Adoption, group: Group, { force = false }: TakeFlags) {
@@ -119,8 +119,8 @@ async function stopAndCopy(adoption: Adoption, group: Group, { force = false }: 
   const before = await describeRest(adoption, group);
   const shared = [];
   for (const disk of listDisks(group)) {
-    const isExported = chooseWay(adoption, disk) === 'export';
-    if (isExported) await bringDiskByExport(adoption, disk);
+    const isExported = chooseCopyMethod(adoption, disk) === 'export';
+    if (isExported) await importDiskByExport(adoption, disk);
     shared.push(!isExported && (await fillDisk(adoption, disk, 'last')));
   }
   if ((await describeRest(adoption, group)) !== before)

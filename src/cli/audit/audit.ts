@@ -12,7 +12,7 @@ import { createRowFormatter, formatJson, tableHead } from './format-entry.ts';
 import { createLogFollower, MemberLog, mergeLogs, type FollowDeps } from './merge-logs.ts';
 import type { ClusterConnection } from '../shared/cluster-connection.ts';
 import { UsageError } from '../../base/usage-error.ts';
-import { splitList } from '../../lxd/words/split-list.ts';
+import { splitList } from '../../lxd/arguments/split-list.ts';
 
 interface AuditFlags {
   readonly namespace?: string;

@@ -5,7 +5,7 @@ import { confirm } from '../shared/ask.ts';
 import { withCluster, type ClusterConnection } from '../shared/cluster-connection.ts';
 import { requireFeatureLevel } from '../cluster/shared/require-feature-level.ts';
 import { UsageError } from '../../base/usage-error.ts';
-import type { PlanFlags } from './carry-out.ts';
+import type { PlanFlags } from './apply-setup.ts';
 import { follow } from './follow.ts';
 import { findNamed, readObjects, takeSurvey, type Survey } from './survey.ts';
 

@@ -7,7 +7,7 @@ import { forceRemovalAnnotation } from '../../api/names.ts';
 import { findLackOfPlaces } from '../../api/storage/ceph.ts';
 import { formatTable } from '../../base/format-table.ts';
 import { confirm } from '../shared/ask.ts';
-import { applySetup, type PlanFlags } from './carry-out.ts';
+import { applySetup, type PlanFlags } from './apply-setup.ts';
 import { follow, listUnready, type Awaited } from './follow.ts';
 import {
   askMember,

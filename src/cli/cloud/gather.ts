@@ -7,7 +7,7 @@ import { withCluster } from '../shared/cluster-connection.ts';
 import { interfaceAddressOf } from '../shared/discovery/interface-address.ts';
 import { openSession } from '../shared/discovery/open-session.ts';
 import { withPort } from '../init/addresses.ts';
-import { carryOut } from '../init/carry-out.ts';
+import { applyInitPlan } from '../init/apply-init-plan.ts';
 import { findDaemon } from '../init/daemon.ts';
 import { detectHost } from '../init/detect-host.ts';
 import { findListeningProblem } from '../init/find-listening-problem.ts';
@@ -55,7 +55,7 @@ export async function gatherMembers(
     clientAddresses: [],
     objects: [],
   } as const;
-  await carryOut(plan, { daemon: findDaemon(), dataDir, report, isPartOfMore: true });
+  await applyInitPlan(plan, { daemon: findDaemon(), dataDir, report, isPartOfMore: true });
   const kubeconfig = path.join(dataDir, 'admin.kubeconfig');
   const known = (await withCluster(kubeconfig, readObjects)).members.map(({ metadata }) => metadata.name);
   const names = preseed?.systems.map(({ name }) => name).filter((name) => !known.includes(name));

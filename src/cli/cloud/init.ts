@@ -3,18 +3,18 @@ import { readStandardInput, readTextFile, standardInput } from '../../documents/
 import type { CephDisk } from '../../api/generated/ceph-disk.ts';
 import { findUserProblem } from '../../base/find-user-problem.ts';
 import { readSecret } from '../../base/read-secret.ts';
-import { applySetup, type PlanFlags } from './carry-out.ts';
+import { applySetup, type PlanFlags } from './apply-setup.ts';
 import { follow, listParts, listUnready } from './follow.ts';
 import { findSelf, gatherMembers, type HostFlags } from './gather.ts';
 import { abandonLostStorage } from './abandon-lost-storage.ts';
-import { interview } from './interview.ts';
+import { promptForSetup } from './prompt-for-setup.ts';
 import { parseCloudPreseed, type CloudPreseed } from './preseed.ts';
 import { findNamed, takeSurvey, type Survey } from './survey.ts';
 import { setupFromPreseed } from './setup-from-preseed.ts';
 import type { CloudSetup } from './setup.ts';
 import { withCluster } from '../shared/cluster-connection.ts';
 import { discoverToken } from '../shared/discovery/discover-token.ts';
-import { carryOut } from '../init/carry-out.ts';
+import { applyInitPlan } from '../init/apply-init-plan.ts';
 import { findDaemon } from '../init/daemon.ts';
 import { readHeldMember } from '../init/read-held-member.ts';
 import { openTerminalPrompter } from '../init/terminal-prompter.ts';
@@ -80,7 +80,7 @@ async function growCloud(flags: CloudFlags, isInit: boolean): Promise<void> {
 
 async function ask(survey: Survey, isInit: boolean): Promise<CloudSetup> {
   using asker = openTerminalPrompter();
-  return await interview(asker, survey, isInit);
+  return await promptForSetup(asker, survey, isInit);
 }
 
 /** Makes this host a member. Its disks are configured on the host that runs "muster cloud init". */
@@ -96,7 +96,7 @@ export async function joinCloud(flags: JoinFlags): Promise<void> {
   const held = readHeldMember(dataDir);
   if (held !== undefined) {
     report(`This host is already the member ${held.name}, and cannot join another cluster.`);
-    return carryOut(
+    return applyInitPlan(
       { kind: 'bootstrap', name: held.name, address: held.address, clientAddresses: [], objects: [] },
       deps,
     );
@@ -118,7 +118,7 @@ export async function joinCloud(flags: JoinFlags): Promise<void> {
     sessionTimeout: preseed?.sessionTimeout ?? 3_600,
     ...(initiatorAddress === undefined ? {} : { initiatorAddress }),
   });
-  await carryOut({ kind: 'join', by: { token }, address, memberConfig: [] }, deps);
+  await applyInitPlan({ kind: 'join', by: { token }, address, memberConfig: [] }, deps);
   report('The setup continues on the host that runs "muster cloud init" or "muster cloud add".');
 }
 

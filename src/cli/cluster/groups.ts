@@ -8,7 +8,7 @@ import { changeMember } from './shared/member-access.ts';
 import { formatObject, formatObjects, type Column } from '../shared/output.ts';
 import type { OutputFlags } from '../program/flags.ts';
 import { UsageError } from '../../base/usage-error.ts';
-import { splitList } from '../../lxd/words/split-list.ts';
+import { splitList } from '../../lxd/arguments/split-list.ts';
 import { readInput, type InputFlags } from '../shared/forms/read-input.ts';
 import { editObject } from '../shared/forms/edit-object.ts';
 import { groupForm } from '../../lxd/forms/cluster-forms.ts';

@@ -1,6 +1,6 @@
 import type { ClusterConnection } from '../shared/cluster-connection.ts';
 import { changeMember } from './shared/member-access.ts';
-import { splitList } from '../../lxd/words/split-list.ts';
+import { splitList } from '../../lxd/arguments/split-list.ts';
 import { memberSettings } from '../../api/defaults.ts';
 import type { Member, MemberSpec } from '../../api/generated/member.ts';
 import { UsageError } from '../../base/usage-error.ts';

@@ -9,7 +9,7 @@ import { withCluster, type ClusterConnection } from '../shared/cluster-connectio
 import { translateProxyKeys } from '../../lxd/proxy-keys.ts';
 import { changeCluster } from './shared/change-cluster.ts';
 import { clusterChangeFor, isClusterSetting, readClusterSetting } from '../../lxd/cluster-settings.ts';
-import { readKeyValues } from '../../lxd/words/key-values.ts';
+import { readKeyValues } from '../../lxd/arguments/key-values.ts';
 import { changeMember, getMember } from './shared/member-access.ts';
 import type { GlobalFlags } from '../program/flags.ts';
 import { changeForAll, readSetting, readSettings } from '../../lxd/member-settings.ts';

@@ -20,7 +20,7 @@ import {
 import type { KubernetesObject } from '../../api/meta.ts';
 import { listNetworkProblems } from '../../api/network/network-problems.ts';
 import { keyOf, keyInNamespaceOf } from '../../api/resource.ts';
-import { isProblem, standingOf } from '../../api/standing.ts';
+import { isProblem, statusSummaryOf } from '../../api/status-summary.ts';
 import { systemClock } from '../../base/clock.ts';
 import { evaluateEncryption } from './evaluate-encryption.ts';
 import { bad, good, warning, type Finding } from './finding.ts';
@@ -265,7 +265,7 @@ function evaluateObjects(
     if (blocker !== undefined) return { object, message: `its next start would fail: ${blocker.message}` };
     const isNew =
       isProblem(object, systemClock.now()) && !named.has(`${object.kind} ${keyOf(object)}`.toLowerCase());
-    return isNew ? { object, message: standingOf(object).reason ?? '' } : [];
+    return isNew ? { object, message: statusSummaryOf(object).reason ?? '' } : [];
   });
   if (notReady.length === 0) return [good('objects', `all ${objects.length} are in their desired state`)];
   const findings = notReady.slice(0, namedAtMost).map(({ object, message }) => warnOf(object, message));

@@ -4,7 +4,7 @@ import { connect } from 'node:net';
 import { explainLockedDataDir } from '../../base/encryption/explain-lock.ts';
 import type { HostSettings } from '../../base/host-checks/check-host-settings.ts';
 import { readHostSettings } from '../../base/host-checks/read-host-settings.ts';
-import { isThere } from '../../base/is-there.ts';
+import { isAccessible } from '../../base/is-accessible.ts';
 import { findLxcfsDirectory } from '../../base/lxcfs.ts';
 import { makeDirectory } from '../../base/make-directory.ts';
 import { createLocalRunner } from '../../base/run-local-program.ts';
@@ -37,13 +37,13 @@ const connectMs = 2_000;
 export async function readHost(dataDir: string): Promise<HostReading> {
   const member = await readMember(dataDir);
   const lock = await explainLockedDataDir(dataDir);
-  const exists = lock === undefined && (await isThere(dataDir, constants.R_OK));
+  const exists = lock === undefined && (await isAccessible(dataDir, constants.R_OK));
   return {
     isRoot: process.getuid?.() === 0,
     missingPrivileges: await findMissingPrivileges(),
     missingPackages: await findMissing(programs),
     missingForApplications: await findMissing(forApplications),
-    hasUserNamespaces: await isThere('/proc/self/ns/user', constants.R_OK),
+    hasUserNamespaces: await isAccessible('/proc/self/ns/user', constants.R_OK),
     subordinateIds: await readSubordinateIds(),
     dataDir,
     freeBytes: exists ? await readFreeBytes(dataDir) : undefined,
@@ -63,7 +63,7 @@ async function findMissing(wanted: typeof programs): Promise<readonly string[]> 
   const missing: string[] = [];
   for (const [program, debianPackage] of wanted) {
     const places = directories.map((directory) => path.resolve(directory, program));
-    const found = await Promise.all(places.map((place) => isThere(place, constants.X_OK)));
+    const found = await Promise.all(places.map((place) => isAccessible(place, constants.X_OK)));
     if (!found.includes(true)) missing.push(debianPackage);
   }
   return missing;
@@ -118,9 +118,9 @@ function answers(address: string): Promise<boolean> {
       port: Number(port || 443),
       timeout: connectMs,
     });
-    const end = (isThere: boolean) => () => {
+    const end = (isAccessible: boolean) => () => {
       socket.destroy();
-      resolve(isThere);
+      resolve(isAccessible);
     };
     socket.once('connect', end(true)).once('error', end(false)).once('timeout', end(false));
   });

@@ -45,7 +45,7 @@ export async function bringUp(
     for (const line of lines) report(`| ${line}`);
     // Release a failed host only if this run started it. One from an earlier run may have been fixed and used since.
     const isWaste = error instanceof HostRefused && run.isStartedHere && !deps.keepsFailed;
-    const isGone = isWaste && (await giveBack(host, goal, { ...deps, report }));
+    const isGone = isWaste && (await releaseHost(host, goal, { ...deps, report }));
     report(
       isGone
         ? 'the host was removed'
@@ -92,7 +92,7 @@ async function look(host: HostRecord, goal: Goal, source: HostSource) {
   }
 }
 
-async function giveBack(host: HostRecord, goal: Goal, { source, report }: BringUpDeps): Promise<boolean> {
+async function releaseHost(host: HostRecord, goal: Goal, { source, report }: BringUpDeps): Promise<boolean> {
   try {
     if (await goal.isUnderway()) return false;
     await source.remove(host);

@@ -4,7 +4,7 @@ import { expandPresent } from '../../api/instance/expand-instance.ts';
 import type { LxdDevices, LxdInstance } from '../../lxd/lxd-objects.ts';
 import { translateInstance, isApplication } from '../../lxd/translate-instance.ts';
 import { UsageError } from '../../base/usage-error.ts';
-import { readKeyValues } from '../../lxd/words/key-values.ts';
+import { readKeyValues } from '../../lxd/arguments/key-values.ts';
 import { showText } from '../../base/tar/entry.ts';
 import { unnamedPool } from './backup.ts';
 

@@ -4,18 +4,18 @@ import { decodeJoinToken } from '../../api/formats/join-token.ts';
 import { systemClock } from '../../base/clock.ts';
 import { refuseLockedDataDir } from '../../base/encryption/explain-lock.ts';
 import { findUserProblem } from '../../base/find-user-problem.ts';
-import { lookUpQuestions } from '../../membership/client/approach-cluster.ts';
+import { lookUpQuestions } from '../../membership/client/find-reachable-member.ts';
 import { fetchToken } from '../../membership/client/fetch-token.ts';
 import { fetchFingerprint } from '../../membership/client/inspect-member.ts';
 import { interfaceAddressOf } from '../shared/discovery/interface-address.ts';
-import { carryOut, nameOf } from './carry-out.ts';
+import { applyInitPlan, nameOf } from './apply-init-plan.ts';
 import { findDaemon, validateOffline } from './daemon.ts';
 import type { Prompter } from './prompter.ts';
 import { detectHost, detectResources } from './detect-host.ts';
 import { findListeningProblem } from './find-listening-problem.ts';
 import { formatPreseed } from './format-preseed.ts';
-import { interview } from './interview.ts';
-import type { JoinWays } from './join-ways.ts';
+import { promptForPlan } from './prompt-for-plan.ts';
+import type { JoinLookups } from './join-lookups.ts';
 import { parsePreseed } from './parse-preseed.ts';
 import { planInit, type BootstrapPlan } from './plan.ts';
 import type { Preseed } from './preseed.ts';
@@ -57,7 +57,7 @@ export async function initHost(flags: InitFlags): Promise<void> {
     throw new UsageError('stdin is not a terminal, so joining hosts cannot be confirmed: pass --yes');
   }
   for (const text of notes) printNote(text);
-  await carryOut(plan, { daemon, dataDir, report });
+  await applyInitPlan(plan, { daemon, dataDir, report });
   if (flags.discover !== true) return;
   const { openSession } = await import('../shared/discovery/open-session.ts');
   await openSession({
@@ -89,7 +89,7 @@ async function readPreseed({ dataDir, preseed }: InitFlags): Promise<Preseed> {
     throw new UsageError('stdin is not a terminal: pass --preseed FILE, or "--preseed -" for standard input');
   }
   using asker = openTerminalPrompter();
-  const answers = await interview({
+  const answers = await promptForPlan({
     survey: await surveyHost(dataDir),
     asker,
     host: detectHost(),
@@ -115,7 +115,7 @@ function readMemberKey(dataDir: string): string | undefined {
 
 const discovery = { lookupTimeout: 60, sessionTimeout: 3_600 };
 
-function describeWays(asker: Prompter): JoinWays {
+function describeWays(asker: Prompter): JoinLookups {
   return {
     fetchFingerprint: (addressOfMember) => fetchFingerprint(addressOfMember, systemClock),
     fetchToken: (request) => fetchToken(request, systemClock),

@@ -8,7 +8,7 @@ import { expandSpec } from '../../api/instance/expand-spec.ts';
 import { getInstance } from './shared/instance-access.ts';
 import { openConfigured } from './shared/configured.ts';
 import { configPatchFor, readConfigKey } from '../../lxd/instance-settings.ts';
-import { readKeyValues } from '../../lxd/words/key-values.ts';
+import { readKeyValues } from '../../lxd/arguments/key-values.ts';
 import type { GlobalFlags } from '../program/flags.ts';
 import { changeSettings, isNoMember, printSetting, unsetSetting } from '../cluster/settings.ts';
 import { getCluster } from '../shared/forms/edit-settings.ts';

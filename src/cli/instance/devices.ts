@@ -7,7 +7,7 @@ import type { ClusterConnection } from '../shared/cluster-connection.ts';
 import { translateChange, translateUnset } from '../../lxd/translate-device.ts';
 import { openConfigured, type Configured } from './shared/configured.ts';
 import { getInstance } from './shared/instance-access.ts';
-import { readKeyValues } from '../../lxd/words/key-values.ts';
+import { readKeyValues } from '../../lxd/arguments/key-values.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import { printNote, readSite } from '../shared/forms/read-input.ts';
 import { translateSiteDevice } from '../../lxd/forms/instance-forms.ts';

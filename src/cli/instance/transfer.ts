@@ -52,7 +52,7 @@ export async function transferInstance(
     );
   if (mode === 'Move' && to !== undefined) warnOfGit(await getInstance(connection, original), 'gone');
   const spec = { of: { kind: 'Instance', name: original }, from, to, mode, name: copy || undefined } as const;
-  return carryOut(
+  return runTransfer(
     connection,
     { ...spec, pool: flags.storage, member: flags.target, live: flags.live },
     flags,
@@ -72,7 +72,7 @@ export function transferVolume(
   if (name === '' || pool === '' || snapshot.length > 0)
     throw new UsageError('between clusters, write POOL/VOLUME for both, with LINK: before one of them');
   const spec = { of: { kind: 'StorageVolume', name }, from, to, mode, name: newName, pool } as const;
-  return carryOut(connection, { ...spec, member: flags.destinationTarget }, flags);
+  return runTransfer(connection, { ...spec, member: flags.destinationTarget }, flags);
 }
 
 /** Copies or moves an instance to a namespace of this cluster. */
@@ -104,11 +104,11 @@ export async function transferToNamespace(
       console.error(line);
   }
   const of = { kind: 'Instance', name: source } as const;
-  await carryOut(connection, { of, targetNamespace, mode, name, pool, member }, flags);
+  await runTransfer(connection, { of, targetNamespace, mode, name, pool, member }, flags);
 }
 
 /** Starts a Transfer with a single write. The cluster completes it even if this program exits. */
-export async function carryOut(
+export async function runTransfer(
   connection: ClusterConnection,
   given: TransferSpec,
   flags: TransferFlags,

@@ -13,7 +13,7 @@ import { findChangeBlocker } from '../instance/shared/find-change-blocker.ts';
 import { getInstance } from '../instance/shared/instance-access.ts';
 import { requireExisting } from '../instance/shared/require-existing.ts';
 import { createListCommand } from '../shared/list-command.ts';
-import { readKeyValues } from '../../lxd/words/key-values.ts';
+import { readKeyValues } from '../../lxd/arguments/key-values.ts';
 import { nameKnown } from '../../base/name-known.ts';
 import { formatObject, type Column } from '../shared/output.ts';
 import { retryOnConflict } from '../../runtime/retry-on-conflict.ts';

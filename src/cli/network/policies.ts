@@ -25,7 +25,7 @@ import { knownOf } from '../../base/json-object.ts';
 import { parseAction, parseDirection, parseRange, parseSelector, readAclRule } from '../../lxd/acl-rule.ts';
 import type { LxdForm } from '../../lxd/forms/lxd-form.ts';
 import { aclForm, addressSetForm } from '../../lxd/forms/network-forms.ts';
-import { readKeyValues } from '../../lxd/words/key-values.ts';
+import { readKeyValues } from '../../lxd/arguments/key-values.ts';
 
 type Policy = NetworkACL | NetworkAddressSet | NetworkForward;
 

@@ -11,7 +11,7 @@ import { requireExisting } from '../instance/shared/require-existing.ts';
 import { createListCommand } from '../shared/list-command.ts';
 import type { Column } from '../shared/output.ts';
 import { UsageError } from '../../base/usage-error.ts';
-import { readKeyValues } from '../../lxd/words/key-values.ts';
+import { readKeyValues } from '../../lxd/arguments/key-values.ts';
 import { formatYaml } from '../shared/yaml.ts';
 import { readInput, type InputFlags } from '../shared/forms/read-input.ts';
 import { patchSpec } from '../../lxd/translate-config.ts';

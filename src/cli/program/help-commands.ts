@@ -1,7 +1,7 @@
 import type { Command } from 'commander';
 import { findSubcommand } from '../completion/candidates.ts';
 import { nameKnown } from '../../base/name-known.ts';
-import { findNearestWay, findUsageHint } from './lxc-words.ts';
+import { findEquivalentCommand, findUsageHint } from './lxc-words.ts';
 
 /** The program has over fifty commands, too many for one flat list. */
 const headings = [
@@ -65,7 +65,7 @@ function addToGroups(group: Command): void {
 function refuseWord(command: Command, word: string): never {
   const path = pathOf(command);
   if (command.commands.length === 0) return command.error(`error: "${path}" has no subcommand "${word}"`);
-  const nearest = findNearestWay(`${path} ${word}`.replace(/^muster /, ''));
+  const nearest = findEquivalentCommand(`${path} ${word}`.replace(/^muster /, ''));
   if (nearest !== undefined)
     return command.error(`error: "${path} ${word}" is not supported yet; the closest is: ${nearest}`);
   const known = command.createHelp().visibleCommands(command);

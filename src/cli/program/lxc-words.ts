@@ -57,7 +57,7 @@ export function findUsageHint(words: string): string | undefined {
 }
 
 /** Returns undefined if there is no close equivalent. */
-export function findNearestWay(words: string): string | undefined {
+export function findEquivalentCommand(words: string): string | undefined {
   return nearestWays.get(words.replace(/^volume /, 'storage volume '));
 }
 

@@ -12,7 +12,7 @@ import { printValue } from '../shared/escape-console.ts';
 import { createObject } from '../shared/create-object.ts';
 import { noteContinuing } from '../shared/interrupt-note.ts';
 import { createListCommand } from '../shared/list-command.ts';
-import { readKeyValues } from '../../lxd/words/key-values.ts';
+import { readKeyValues } from '../../lxd/arguments/key-values.ts';
 import { formatObject, formatObjects, type Column } from '../shared/output.ts';
 import type { OutputFlags, WaitFlags } from '../program/flags.ts';
 import { UsageError } from '../../base/usage-error.ts';

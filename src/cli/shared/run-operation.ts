@@ -6,7 +6,7 @@ import { operations } from '../../api/generated/resources.ts';
 import {
   buildOperation,
   type OperationRequest,
-  bringsBack,
+  usesBackupRestore,
   restoresVolumes,
   nameTarget,
 } from '../../api/operation.ts';
@@ -99,7 +99,7 @@ function createsResult({ spec }: Operation): boolean {
 
 function isStuck(operation: Operation, stoodMs: number): boolean {
   const { spec, status } = operation;
-  const isSilent = createsResult(operation) || bringsBack(spec) || restoresVolumes(spec);
+  const isSilent = createsResult(operation) || usesBackupRestore(spec) || restoresVolumes(spec);
   const { reason = 'Running' } = findCondition(status, 'Ready') ?? {};
   // `Changed` does not mean blocked: it is the reason only between a cancellation and the controller's next pass.
   const isBlocked = reason !== 'Running' && reason !== 'Changed';

@@ -8,11 +8,11 @@ import { isSameSecret } from '../../base/is-same-secret.ts';
 import { isCrossSite } from '../../base/net/is-cross-site.ts';
 import { readCookie } from '../../base/net/read-cookie.ts';
 import { readText } from '../../runtime/request.ts';
-import type { MemberWays } from './member-ways.ts';
-import { passRequest, withMember, type Asked } from './pass-request.ts';
+import type { MemberFailover } from './member-failover.ts';
+import { passRequest, withMember, type BrowserRequest } from './pass-request.ts';
 
 export interface ForwarderDeps {
-  readonly ways: MemberWays;
+  readonly ways: MemberFailover;
   readonly port: number;
   /** Whether the sign-in link uses 127.0.0.1. The browser then sends the cookie to every other local port too. */
   readonly isByIp: boolean;
@@ -109,7 +109,7 @@ export class Forwarder {
     return url;
   }
 
-  async #route(asked: Asked, path: string): Promise<void> {
+  async #route(asked: BrowserRequest, path: string): Promise<void> {
     const { request, response } = asked;
     const { ways } = this.#deps;
     if (path === webPaths.session) {
@@ -124,7 +124,7 @@ export class Forwarder {
     return passRequest({ ...asked, signal: AbortSignal.any([asked.signal, this.#login.signal]) }, ways);
   }
 
-  async #serveSession({ request, response }: Asked): Promise<SessionState> {
+  async #serveSession({ request, response }: BrowserRequest): Promise<SessionState> {
     if (request.method === 'DELETE' && this.#login.isOf(request)) {
       this.#login.end();
       this.#login = new LocalLogin(this.#deps.port);
@@ -145,7 +145,7 @@ export class Forwarder {
   }
 }
 
-export function askState(ways: MemberWays): Promise<SessionState> {
+export function askState(ways: MemberFailover): Promise<SessionState> {
   return withMember(
     ways,
     () => true,

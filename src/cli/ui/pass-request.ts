@@ -4,9 +4,9 @@ import type { Socket } from 'node:net';
 import { pipeline } from 'node:stream/promises';
 import { joinConnections } from '../../base/net/join-connections.ts';
 import { unreachable } from '../../runtime/to-api-error.ts';
-import type { MemberWays, Way } from './member-ways.ts';
+import type { MemberFailover, MemberRoute } from './member-failover.ts';
 
-export interface Asked {
+export interface BrowserRequest {
   readonly request: IncomingMessage;
   readonly response: ServerResponse;
   /** The path and query that were authorized. */
@@ -22,7 +22,7 @@ const passedOn =
 const notPassedBack = /^(?:connection|keep-alive|set-cookie|transfer-encoding|upgrade)$/;
 
 /** Streams the request and the response. A read-only request is retried once if its member turns out to be gone. */
-export function passRequest(asked: Asked, ways: MemberWays): Promise<void> {
+export function passRequest(asked: BrowserRequest, ways: MemberFailover): Promise<void> {
   const { request, response, head } = asked;
   const isSafe = head === undefined && !hasBody(asked);
   return withMember(
@@ -33,11 +33,11 @@ export function passRequest(asked: Asked, ways: MemberWays): Promise<void> {
 }
 
 export async function withMember<T>(
-  ways: MemberWays,
+  ways: MemberFailover,
   mayRepeat: () => boolean,
-  ask: (way: Way) => Promise<T>,
+  ask: (way: MemberRoute) => Promise<T>,
 ): Promise<T> {
-  const attempt = (way: Way): Promise<T> =>
+  const attempt = (way: MemberRoute): Promise<T> =>
     ask(way).catch((error: unknown) => {
       throw unreachable(
         `"muster ui" gets no response from ${way.endpoint.server}, and is looking for another member`,
@@ -52,7 +52,7 @@ export async function withMember<T>(
   }
 }
 
-async function passTo({ connection, left }: Way, asked: Asked): Promise<void> {
+async function passTo({ connection, left }: MemberRoute, asked: BrowserRequest): Promise<void> {
   const { request, response, path, head } = asked;
   const signal = AbortSignal.any([asked.signal, left.signal]);
   const headers = {
@@ -91,7 +91,7 @@ async function passTo({ connection, left }: Way, asked: Asked): Promise<void> {
   }
 }
 
-function hasBody({ request: { method }, head }: Asked): boolean {
+function hasBody({ request: { method }, head }: BrowserRequest): boolean {
   return head === undefined && method !== 'GET' && method !== 'HEAD';
 }
 

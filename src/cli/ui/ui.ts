@@ -15,7 +15,7 @@ import { linkVariable } from '../shared/link-variable.ts';
 import type { GlobalFlags } from '../program/flags.ts';
 import { askState, Forwarder } from './forwarder.ts';
 import { listenOnLoopback } from './listen-on-loopback.ts';
-import { MemberWays } from './member-ways.ts';
+import { MemberFailover } from './member-failover.ts';
 import { UsageError } from '../../base/usage-error.ts';
 
 interface UiFlags extends GlobalFlags {
@@ -49,7 +49,7 @@ async function forward({ kubeconfig, open, ip = false, port = '0' }: UiFlags): P
   const over = new AbortController();
   using undo = new DisposableStack();
   undo.defer(() => over.abort());
-  const ways = new MemberWays(endpoints, systemClock, over.signal);
+  const ways = new MemberFailover(endpoints, systemClock, over.signal);
   if (!(await ways.look()))
     throw new UsageError(`no member answers at ${endpoints.map(({ server }) => server).join(', ')}`);
   const { user } = await askState(ways);

@@ -4,7 +4,7 @@ import type { StorageVolume } from '../../api/generated/storage-volume.ts';
 import { cannotMoveReason } from '../../api/placement/move.ts';
 import type { ClusterConnection } from '../shared/cluster-connection.ts';
 import { requireNamespace } from '../instance/shared/require-existing.ts';
-import { carryOut, namesLink, transferVolume, type TransferFlags } from '../instance/transfer.ts';
+import { runTransfer, namesLink, transferVolume, type TransferFlags } from '../instance/transfer.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import { noteOnInterrupt } from '../shared/interrupt-note.ts';
 import { getVolume, requireCreated, requirePlace } from './volume-access.ts';
@@ -41,7 +41,7 @@ export async function moveVolume(
   }
   await requireNamespace(connection, targetNamespace);
   const of = { kind: 'StorageVolume', name: volume.metadata.name } as const;
-  await carryOut(connection, { of, targetNamespace, mode: 'Move', name, pool, member }, flags);
+  await runTransfer(connection, { of, targetNamespace, mode: 'Move', name, pool, member }, flags);
 }
 
 function parseWord(word: string): readonly [pool: string, name: string] {

@@ -26,7 +26,7 @@ import {
 import { waitUntilReady } from '../shared/wait-until-ready.ts';
 import { removeSnapshot } from '../instance/snapshots.ts';
 import { volumeRules } from '../../lxd/volume-settings.ts';
-import { readKeyValues } from '../../lxd/words/key-values.ts';
+import { readKeyValues } from '../../lxd/arguments/key-values.ts';
 import { plainLine } from '../../base/plain-line.ts';
 import { runOperation } from '../shared/run-operation.ts';
 import { readInput, type InputFlags } from '../shared/forms/read-input.ts';

@@ -4,7 +4,7 @@ import { ownKeys } from '../../runtime/key-stream.ts';
 import type { Controller, ControllerTools } from '../controller.ts';
 import { createKeyedController } from '../keyed-controller.ts';
 import type { World } from '../views/world.ts';
-import { carryOutFailover, type TakeOverTools } from './take-over.ts';
+import { runFailover, type TakeOverTools } from './take-over.ts';
 
 // Polled, because neither an unreachable cluster nor an aging replica causes an event.
 const recheckMs = 5_000;
@@ -47,7 +47,7 @@ export function createFailoverController(
         silentMs: clock.monotonicMs() - sinceMs,
         nowMs: clock.now(),
       });
-      await carryOutFailover(tools, link, verdict, signal);
+      await runFailover(tools, link, verdict, signal);
       return verdict && { recheckMs };
     },
   });

@@ -29,7 +29,7 @@ export interface TakeOverTools extends Pick<ControllerTools, 'clock' | 'events'>
 const longestMessage = 2_000;
 
 /** Reports the verdict, and carries out a takeover that is due. No state is kept: each attempt powers every host off again. */
-export async function carryOutFailover(
+export async function runFailover(
   tools: TakeOverTools,
   stored: ClusterLink,
   verdict: FailoverVerdict | undefined,

@@ -2,7 +2,11 @@ import { isIP } from 'node:net';
 import type { Cluster, ClusterStatusOvn } from '../../api/generated/cluster.ts';
 import { clusters, members as memberResource } from '../../api/generated/resources.ts';
 import { isOvn } from '../../api/network/ovn.ts';
-import { isConnected, planDatabaseMembers, type Seat } from '../../reconcilers/ovn/database-members.ts';
+import {
+  isConnected,
+  planDatabaseMembers,
+  type OvnDatabaseMember,
+} from '../../reconcilers/ovn/database-members.ts';
 import { hashOf } from '../../reconcilers/ovn/rows.ts';
 import type { WorkResult } from '../../runtime/work-queue.ts';
 import { commitDraft } from '../commit-draft.ts';
@@ -57,7 +61,7 @@ async function planDatabases(
   );
   const { id, databases: seats = [] } = cluster.status?.ovn ?? {};
   const nowMs = clock.monotonicMs();
-  const keyOf = ({ address, since }: Seat): string => `${address} ${since}`;
+  const keyOf = ({ address, since }: OvnDatabaseMember): string => `${address} ${since}`;
   const times = seats.map(
     (seat) =>
       [keyOf(seat), isConnected(seat, members) ? nowMs : (connectedAtMs.get(keyOf(seat)) ?? nowMs)] as const,

@@ -20,7 +20,7 @@ import { createDeadline } from '../../base/deadline.ts';
 import { describeError } from '../../base/describe-error.ts';
 import { renderCluster, type RenderedCluster } from '../../reconcilers/ovn/render-cluster.ts';
 import { programmedCondition } from '../../reconcilers/ovn/programmed.ts';
-import { describeWay, type WayVerdict } from '../../reconcilers/ovn/uplinks.ts';
+import { describeUplinkRoute, type WayVerdict } from '../../reconcilers/ovn/uplinks.ts';
 import type { WorkResult } from '../../runtime/work-queue.ts';
 import { commitDraft } from '../commit-draft.ts';
 import { removeOtherChassis, writeRows } from './northbound.ts';
@@ -115,7 +115,7 @@ async function report(
   const way: WayVerdict | undefined = ways.get(stored.metadata.name);
   const draft = copyJson(stored);
   const status = (draft.status ??= {});
-  status.ovn = way === undefined || 'problem' in way ? undefined : describeWay(way);
+  status.ovn = way === undefined || 'problem' in way ? undefined : describeUplinkRoute(way);
   reportCondition(draft.metadata, status, programmedCondition, conditionText, clock.now());
   await commitDraft(clusterApi, { resource, stored, draft }, signal);
 }

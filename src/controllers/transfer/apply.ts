@@ -9,7 +9,7 @@ import {
   replicatedAtAnnotation,
   standbySinceAnnotation,
 } from '../../api/link/replica.ts';
-import { carryInstance, carryVolume } from '../../reconcilers/transfer/carry-over.ts';
+import { deriveInstanceCopySpec, deriveVolumeCopySpec } from '../../reconcilers/transfer/derive-copy-spec.ts';
 import { isAtRest, isInstance, describeDisk, type Disk } from '../../reconcilers/transfer/evaluate-plan.ts';
 import { namePassSnapshot, readPassCapture } from './capture-originals.ts';
 import {
@@ -93,9 +93,9 @@ async function describeCopy(
     return {
       ...existing,
       metadata,
-      spec: { ...carryVolume(original as StorageVolume, { existing }), ...desired },
+      spec: { ...deriveVolumeCopySpec(original as StorageVolume, { existing }), ...desired },
     }; // the original and its copy are of the same kind
-  const carried = carryInstance(original as Instance, { existing }, await target.readProfiles()); // same kind as its copy
+  const carried = deriveInstanceCopySpec(original as Instance, { existing }, await target.readProfiles()); // same kind as its copy
   const isTwin = spec.mode !== 'Move' && spec.mode !== 'Replicate';
   return {
     ...existing,

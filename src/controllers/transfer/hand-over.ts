@@ -124,14 +124,14 @@ function withHold<T extends Disk>(disk: T, hold: string | undefined): T {
  * Removes the transfer's temporary objects. After a failure, also releases the originals and deletes the copies still on
  * hold.
  */
-export const tidy: Phase = async (context) => {
+export const cleanUpTransfer: Phase = async (context) => {
   const { spec, status, source, target } = context;
   const hasFailed = status.failure !== undefined;
-  const tidySource = async (): Promise<void> => {
+  const cleanUpSource = async (): Promise<void> => {
     if (hasFailed && spec.mode === 'Move') await releaseAll(context, source, 'original');
     await deleteSnapshots(context, source);
   };
-  const tidyTarget = async (): Promise<void> => {
+  const cleanUpTarget = async (): Promise<void> => {
     for (const { copy } of hasFailed ? listPairs(context) : []) {
       const found = await target.getDisk(copy);
       if (found !== undefined && isHeldCopy(context, found)) await deleteHeld(context, found);
@@ -139,7 +139,7 @@ export const tidy: Phase = async (context) => {
     await deleteSnapshots(context, target);
   };
   // Clean up both sides concurrently, so that a reachable cluster does not wait for an unreachable one.
-  const ends = status.disks === undefined ? [] : await Promise.allSettled([tidySource(), tidyTarget()]);
+  const ends = status.disks === undefined ? [] : await Promise.allSettled([cleanUpSource(), cleanUpTarget()]);
   for (const end of ends) if (end.status === 'rejected') throw end.reason as Error;
   return hasFailed ? 'Failed' : 'Completed';
 };

@@ -2,7 +2,7 @@ import { formatTimestamp } from '../../api/formats/timestamp.ts';
 import type { Instance, InstanceSpec } from '../../api/generated/instance.ts';
 import { findClaim } from '../../api/instance/claim.ts';
 import { findLiveReport, type LiveReport, type LiveRequest } from '../../api/link/live-transfer.ts';
-import { carryInstance, type Destination } from '../../reconcilers/transfer/carry-over.ts';
+import { deriveInstanceCopySpec, type Destination } from '../../reconcilers/transfer/derive-copy-spec.ts';
 import { isInstance, evaluateOriginal, describeDisk } from '../../reconcilers/transfer/evaluate-plan.ts';
 import { evaluateLive, withHwaddrs } from '../../reconcilers/transfer/live.ts';
 import {
@@ -49,20 +49,20 @@ async function proceed(
   if (copy.spec.live === undefined || isToEnd) {
     const { name, uid } = original.metadata;
     const live: LiveRequest = copy.spec.live ?? { step: 'Receive', cluster: context.spec.from, name, uid };
-    const carried = await carrySpec(context, original, { existing: copy });
+    const carried = await deriveCopySpec(context, original, { existing: copy });
     await context.target.changeDisk(copy, { ...copy, spec: { ...carried, live } });
   }
   if (isToEnd) await desired(context, original, { ...original.spec.live, step: 'End' });
 }
 
 /** Returns the copy's spec, from the original's current one. */
-export async function carrySpec(
+export async function deriveCopySpec(
   { spec, source, target }: TransferContext,
   original: Instance,
   destination: Destination<Instance>,
 ): Promise<InstanceSpec> {
   const there = await target.readProfiles();
-  const carried = carryInstance(original, destination, there);
+  const carried = deriveInstanceCopySpec(original, destination, there);
   return spec.live === true
     ? withHwaddrs(carried, original, { here: await source.readProfiles(), there })
     : carried;

@@ -5,7 +5,11 @@ import type { Instance } from '../../api/generated/instance.ts';
 import { profiles, snapshots } from '../../api/generated/resources.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
 import { isUnmodifiedReplica, replicaOfAnnotation, standbySinceAnnotation } from '../../api/link/replica.ts';
-import { carryInstance, carryVolume, findRoot } from '../../reconcilers/transfer/carry-over.ts';
+import {
+  deriveInstanceCopySpec,
+  deriveVolumeCopySpec,
+  findRoot,
+} from '../../reconcilers/transfer/derive-copy-spec.ts';
 import {
   isAtRest,
   isInstance,
@@ -15,7 +19,7 @@ import {
   type Origin,
 } from '../../reconcilers/transfer/evaluate-plan.ts';
 import { digestOf, nameOwnSnapshot, overwrittenLabel } from '../../reconcilers/transfer/name-snapshots.ts';
-import { carrySpec } from './move-live.ts';
+import { deriveCopySpec } from './move-live.ts';
 import {
   chooseWait,
   listPairs,
@@ -123,9 +127,9 @@ async function ensureCopy(
   const copy = isInstance(original)
     ? {
         metadata,
-        spec: { ...fitAddresses(context, await carrySpec(context, original, destination)), ...begun },
+        spec: { ...fitAddresses(context, await deriveCopySpec(context, original, destination)), ...begun },
       }
-    : { metadata, spec: { ...carryVolume(original, destination), ...begun } };
+    : { metadata, spec: { ...deriveVolumeCopySpec(original, destination), ...begun } };
   return target.create(resourceOf(original), copy);
 }
 
@@ -192,7 +196,7 @@ async function sizeInstance(
   existing: Instance,
 ): Promise<void> {
   const getProfile = await target.readProfiles();
-  const [, wanted] = findRoot(carryInstance(original, { existing }, getProfile), getProfile) ?? [];
+  const [, wanted] = findRoot(deriveInstanceCopySpec(original, { existing }, getProfile), getProfile) ?? [];
   const [name, root] = findRoot(existing.spec, getProfile) ?? [];
   const size = wanted?.disk?.size;
   if (name === undefined || root === undefined || root.disk?.size === size) return;

@@ -21,7 +21,7 @@ import type { Controller, ControllerTools } from '../controller.ts';
 import { createKeyedController } from '../keyed-controller.ts';
 import { apply } from './apply.ts';
 import { fetchDisks, fetchHistory } from './fetch-disks.ts';
-import { handOver, requireHeld, stop, tidy } from './hand-over.ts';
+import { handOver, requireHeld, stop, cleanUpTransfer } from './hand-over.ts';
 import { moveLive } from './move-live.ts';
 import {
   TransferRefused,
@@ -48,7 +48,7 @@ const phases: Readonly<Partial<Record<PhaseName, Phase>>> = {
   Stopping: stop,
   MovingLive: moveLive,
   HandingOver: handOver,
-  Tidying: tidy,
+  Tidying: cleanUpTransfer,
 };
 
 const troubleRecheckMs = 5_000;

@@ -5,7 +5,7 @@ import type { Clock } from '../../base/clock.ts';
 import { orderWaiting } from '../../reconcilers/placement/waiting-order.ts';
 import type { Informer, InformerChange } from '../../runtime/informer.ts';
 import { burstKeys, mergeKeys, type KeyStream } from '../../runtime/key-stream.ts';
-import { isNewsToUsers, isOtherSpec } from '../../runtime/what-changed.ts';
+import { affectsDependents, isOtherSpec } from '../../runtime/what-changed.ts';
 import { hasReservationChanged, isOtherHost, waitsForCapacity } from './bookkeeping.ts';
 import type { World } from './world.ts';
 
@@ -27,9 +27,9 @@ export function onCapacity({ informers, listWaiting }: World, clock: Clock): Key
     on(informers.profiles, isOtherSpec),
     on(informers.placementGroups, isOtherSpec),
     on(informers.restrictions, isOtherSpec),
-    on(informers.storageVolumes, isNewsToUsers),
-    on(informers.storagePools, isNewsToUsers),
-    on(informers.networks, isNewsToUsers),
+    on(informers.storageVolumes, affectsDependents),
+    on(informers.storagePools, affectsDependents),
+    on(informers.networks, affectsDependents),
     // An instance that was deleted before the cache showed its placement has also freed capacity.
     on(informers.instances, (change) =>
       change.after === undefined

@@ -11,8 +11,8 @@ import type { Logger } from '../../base/logger.ts';
 import { createBackup, type Backup } from '../../consensus/backup/write-backup.ts';
 import type { Store } from '../../consensus/store/store.ts';
 import type { KeyedCertificate } from '../../membership/pki/certificates.ts';
-import { readClusterLevel } from '../../membership/standing/check-release.ts';
-import { epochOf } from '../../membership/standing/membership-route.ts';
+import { readClusterLevel } from '../../membership/validity/check-release.ts';
+import { epochOf } from '../../membership/validity/membership-route.ts';
 import { readFeatureLevels } from '../feature-levels.ts';
 
 export interface BackupRouteDeps {

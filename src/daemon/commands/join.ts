@@ -6,7 +6,7 @@ import { OperatorError } from '../../base/operator-error.ts';
 import { readVersion } from '../../base/release-root.ts';
 import { ignoreCodes } from '../../base/system-code-of.ts';
 import { writePeersFile } from '../../consensus/membership/peers-file.ts';
-import { lookUpQuestions } from '../../membership/client/approach-cluster.ts';
+import { lookUpQuestions } from '../../membership/client/find-reachable-member.ts';
 import type { MemberConfigEntry } from '../../membership/client/join-protocol.ts';
 import { describeDataDir, type DataDir } from '../../membership/files/data-dir.ts';
 import { replaceFile } from '../../base/replace-file.ts';

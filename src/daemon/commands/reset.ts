@@ -8,9 +8,9 @@ import { describeDataDir, type DataDir } from '../../membership/files/data-dir.t
 import { clearDataDir } from '../data-dir-entries.ts';
 import { lockDataDir } from '../../membership/files/lock.ts';
 import { OperatorError } from '../../base/operator-error.ts';
-import { queryMembership } from '../../membership/standing/query-membership.ts';
-import { MemberRemovedError } from '../../membership/standing/member-removed-error.ts';
-import { decideStart } from '../../membership/standing/evaluate-membership.ts';
+import { queryMembership } from '../../membership/validity/query-membership.ts';
+import { MemberRemovedError } from '../../membership/validity/member-removed-error.ts';
+import { decideStart } from '../../membership/validity/evaluate-membership.ts';
 import { openHost } from '../open-host.ts';
 import { report } from '../report.ts';
 import { withStoppedMember, type StoppedMember } from './cluster/stopped-member.ts';

@@ -1,5 +1,5 @@
 import type { StoreReader } from '../../consensus/store/store.ts';
-import { readClusterLevel } from '../../membership/standing/check-release.ts';
+import { readClusterLevel } from '../../membership/validity/check-release.ts';
 import { migrateDataDir } from '../data-dir-version.ts';
 import type { MemberContext } from './member-context.ts';
 

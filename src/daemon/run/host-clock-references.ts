@@ -5,7 +5,7 @@ import { findProgram } from '../../hostagent/exec/find-program.ts';
 import { readBootId } from '../../hostagent/exec/process-identity.ts';
 import { tryMember } from '../../membership/client/post-to-member.ts';
 import type { ClockReferences } from '../../membership/clock/clock-references.ts';
-import { credentialsOf } from '../../membership/standing/query-membership.ts';
+import { credentialsOf } from '../../membership/validity/query-membership.ts';
 
 const limits = { connectMs: 1_000, replyMs: 2_000 };
 

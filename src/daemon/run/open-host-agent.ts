@@ -42,7 +42,7 @@ import { createNetworkState } from '../../subresources/network-state.ts';
 import { createUsageReader, recordHistory, type UsageReader } from '../../subresources/read-usage.ts';
 import { createInstanceSubresources } from '../../subresources/instance-subresources.ts';
 import { createUploads } from '../../hostagent/image/uploads.ts';
-import type { ServingDeps, Surroundings } from '../../subresources/forward-request.ts';
+import type { ServingDeps, ForwardingContext } from '../../subresources/forward-request.ts';
 import { MemberConnections } from '../../subresources/member-connections.ts';
 import { createExportImport } from '../../subresources/export-import.ts';
 import { createImageContent } from '../../subresources/image-content.ts';
@@ -61,7 +61,7 @@ export interface HostAgentDeps {
   /** This member's own API endpoint. Other members are reached with the same credentials. */
   readonly endpoint: ApiEndpoint;
   readonly peers: PeerDirectory;
-  readonly isOffline: Surroundings['isOffline'];
+  readonly isOffline: ForwardingContext['isOffline'];
   readonly disk: DiskView;
   readonly reports: Consensus['reports'];
 }
@@ -101,7 +101,7 @@ export function openHostAgent(context: MemberContext): HostAgentPart {
     host?: Host;
     pools?: { list(): readonly StoragePool[] };
     deps?: HostAgentDeps;
-    surroundings?: Surroundings;
+    surroundings?: ForwardingContext;
     work?: Promise<void>;
     sessionEvents?: EventRecorder;
   } = {};
@@ -115,7 +115,7 @@ export function openHostAgent(context: MemberContext): HostAgentPart {
   const gate = createStatusGate(context.clock);
   const stopping = new AbortController();
   const uploads = createUploads(context.clock);
-  const findSurroundings = (): Surroundings | undefined => held.surroundings;
+  const findSurroundings = (): ForwardingContext | undefined => held.surroundings;
   const member = { memberName: context.config.name, clock: context.clock };
   const serving = {
     ...member,
@@ -174,7 +174,7 @@ export function openHostAgent(context: MemberContext): HostAgentPart {
     ],
     async run(deps, signal) {
       held.deps = deps;
-      held.surroundings = openSurroundings(context, deps);
+      held.surroundings = openForwardingContext(context, deps);
       const host = (held.host = await open().catch((error: unknown) => {
         gate.open(); // without the host, no stored status can be checked
         throw error;
@@ -275,7 +275,7 @@ async function waitForKinds(
 }
 
 /** Uses the controller's credentials: the API server admits users on behalf of the cluster, and the host agent does not. */
-function openSurroundings({ identity }: MemberContext, deps: HostAgentDeps): Surroundings {
+function openForwardingContext({ identity }: MemberContext, deps: HostAgentDeps): ForwardingContext {
   const { certPem, keyPem } = identity.controller;
   const endpoint = { ...deps.endpoint, certPem, keyPem };
   return { peers: deps.peers, isOffline: deps.isOffline, connections: new MemberConnections(endpoint) };

@@ -5,7 +5,7 @@ import { addAbortSignal } from 'node:stream';
 import { isDeepStrictEqual } from 'node:util';
 import type { Clock } from '../../base/clock.ts';
 import { createDeadline } from '../../base/deadline.ts';
-import { isThere } from '../../base/is-there.ts';
+import { isAccessible } from '../../base/is-accessible.ts';
 import { isJsonObject, parseJson } from '../../base/json-object.ts';
 import { replaceFile } from '../../base/replace-file.ts';
 import type { CommandRunner } from '../exec/command.ts';
@@ -124,7 +124,8 @@ export class BgpSpeaker {
     const told = parseTold(await readText(recordPath));
     if (told?.asn === asn && isDeepStrictEqual(told.process, await this.#find())) return told;
     await this.remove(signal);
-    if (!(await isThere(bgpdProgram))) throw new HostError('NotSupported', 'BGP requires the package frr');
+    if (!(await isAccessible(bgpdProgram)))
+      throw new HostError('NotSupported', 'BGP requires the package frr');
     await commands.run(
       { program: 'install', args: ['-d', '-o', 'frr', '-g', 'frr', '-m', '700', directory] },
       signal,

@@ -1,5 +1,5 @@
 import { mkdir, rm } from 'node:fs/promises';
-import { isThere } from '../../base/is-there.ts';
+import { isAccessible } from '../../base/is-accessible.ts';
 import { replaceFile } from '../../base/replace-file.ts';
 import { HostError } from '../exec/host-error.ts';
 import { listDirectory } from '../exec/list-directory.ts';
@@ -104,7 +104,7 @@ export class CephHost {
 
   async remove({ erasesDisks }: { readonly erasesDisks: boolean }, signal: AbortSignal): Promise<void> {
     const { tools } = this;
-    if (!(await isThere(tools.directory))) return;
+    if (!(await isAccessible(tools.directory))) return;
     await this.stop(signal);
     if (erasesDisks) for (const uid of await this.listOsds()) await eraseOsd(tools, uid, signal);
     await rm(tools.directory, { recursive: true, force: true });

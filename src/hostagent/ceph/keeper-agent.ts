@@ -4,7 +4,7 @@ import type { CephCluster, CephClusterStatusReport } from '../../api/generated/c
 import type { CephDisk } from '../../api/generated/ceph-disk.ts';
 import { cephClusters as resource } from '../../api/generated/resources.ts';
 import { describeError } from '../../base/describe-error.ts';
-import { isThere } from '../../base/is-there.ts';
+import { isAccessible } from '../../base/is-accessible.ts';
 import type { Informer } from '../../runtime/informer.ts';
 import { commitStatus, type AgentTools, type Reconcile } from '../agent-tools.ts';
 import { askCeph, placeOf, type CephTools } from './ceph-tools.ts';
@@ -51,7 +51,8 @@ export function createKeeperAgent(deps: KeeperDeps): Reconcile {
   return async (_key, signal) => {
     const cluster = cephClusters.get(cephName);
     if (cluster?.status?.keeper !== memberName || cluster.status.ending === true) return undefined;
-    if (cluster.status.founded !== true && !(await isThere(placeOf(tools, 'mon')))) return { recheckMs: 500 };
+    if (cluster.status.founded !== true && !(await isAccessible(placeOf(tools, 'mon'))))
+      return { recheckMs: 500 };
     const report = await look({ ...deps, isScrubDue }, cluster, signal);
     const stored = cephClusters.get(cephName);
     if (stored?.status?.keeper !== memberName) return undefined;
@@ -85,12 +86,12 @@ async function look(
   const { orders, ownsNoout } = planNoout(cluster, state);
   const report = { by, ...summarize(state), ...readLayout(cluster), ownsNoout };
   try {
-    await carryOut(deps, orders, signal);
+    await applyChanges(deps, orders, signal);
     // The layout is reconciled first, so that a pool that is created below gets the reported layout.
     Object.assign(report, await reconcileLayout(deps, cluster, state, signal));
-    await carryOut(deps, planCephCommands(cluster, deps.cephDisks.list(), state), signal);
+    await applyChanges(deps, planCephCommands(cluster, deps.cephDisks.list(), state), signal);
     await purgeEmptied(deps, state, signal);
-    await carryOut(deps, planScrubs(state).filter(deps.isScrubDue), signal);
+    await applyChanges(deps, planScrubs(state).filter(deps.isScrubDue), signal);
     return report;
   } catch (error) {
     signal.throwIfAborted();
@@ -109,10 +110,10 @@ async function reconcileLayout(
   if (layout === undefined || isDeepStrictEqual(layout, before)) return before;
   const lookAgain = (): Promise<CephState> => readState(deps.tools, signal);
   const rule = planRule(layout, state);
-  await carryOut(deps, rule, signal);
-  await carryOut(deps, planDefaults(layout, rule.length === 0 ? state : await lookAgain()), signal);
+  await applyChanges(deps, rule, signal);
+  await applyChanges(deps, planDefaults(layout, rule.length === 0 ? state : await lookAgain()), signal);
   // The state is read again, because a pool may have been created in the meantime.
-  await carryOut(deps, planPools(layout, await lookAgain(), before), signal);
+  await applyChanges(deps, planPools(layout, await lookAgain(), before), signal);
   return layout;
 }
 
@@ -120,11 +121,11 @@ async function reconcileLayout(
 async function purgeEmptied(deps: KeeperDeps, state: CephState, signal: AbortSignal): Promise<void> {
   for (const osd of listLeaving(deps.cephDisks.list(), state.osdmap)) {
     if (osd.isUp || !(await isEmptied(deps.tools, osd, signal))) continue;
-    await carryOut(deps, [['osd', 'purge', `osd.${osd.id}`, '--yes-i-really-mean-it']], signal);
+    await applyChanges(deps, [['osd', 'purge', `osd.${osd.id}`, '--yes-i-really-mean-it']], signal);
   }
 }
 
-async function carryOut(
+async function applyChanges(
   { tools, logger }: KeeperDeps,
   orders: readonly Order[],
   signal: AbortSignal,

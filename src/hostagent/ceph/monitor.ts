@@ -1,7 +1,7 @@
 import { mkdir, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { CephClusterStatusMonitor } from '../../api/generated/ceph-cluster.ts';
-import { isThere } from '../../base/is-there.ts';
+import { isAccessible } from '../../base/is-accessible.ts';
 import { replaceFile } from '../../base/replace-file.ts';
 import { askCeph, placeOf, runLocally, type CephTools } from './ceph-tools.ts';
 import type { Daemon } from './daemons.ts';
@@ -31,7 +31,7 @@ export function describeMonitor(
 ): Daemon {
   const data = placeOf(tools, 'mon', seat.name);
   const prepare = async (): Promise<void> => {
-    if (!(await isThere(data))) await makeStore(tools, seat, founding, signal);
+    if (!(await isAccessible(data))) await makeStore(tools, seat, founding, signal);
   };
   // A monitor that is not in the monitor map yet needs an explicit listen address.
   return {
@@ -53,7 +53,7 @@ export function describeHelper(
   const data = placeOf(tools, kind, id);
   const prepare = async (): Promise<void> => {
     const keyring = join(data, 'keyring');
-    if (await isThere(keyring)) return;
+    if (await isAccessible(keyring)) return;
     await mkdir(data, { recursive: true });
     if (kind === 'mgr') await replaceFile(join(data, 'bcrypt.py'), withoutBcrypt);
     const entry = await askCeph(tools, ['auth', 'get-or-create', `${kind}.${id}`, ...rights[kind]], signal);

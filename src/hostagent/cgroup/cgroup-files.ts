@@ -124,7 +124,7 @@ export async function thawBelow(
 }
 
 /** Whether freezing has completed for all processes. */
-export async function hasComeToRest(directories: Directories): Promise<boolean> {
+export async function isFreezeComplete(directories: Directories): Promise<boolean> {
   const path = findFile(directories, 'cgroup.events') ?? findFile(directories, 'freezer.state') ?? '';
   return /^FROZEN$|^frozen 1$/m.test(await readFile(path, 'utf8'));
 }

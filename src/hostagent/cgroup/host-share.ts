@@ -3,7 +3,7 @@ import { totalmem } from 'node:os';
 import { basename, join } from 'node:path';
 import { allocatableMemoryBytes } from '../../api/placement/allocatable.ts';
 import { describeError } from '../../base/describe-error.ts';
-import { isThere } from '../../base/is-there.ts';
+import { isAccessible } from '../../base/is-accessible.ts';
 
 /** The combined limits of all instances on this member. The rest is reserved for the host. */
 export interface InstancesShare {
@@ -55,7 +55,7 @@ export async function limitTogether(
   directories: readonly string[],
   share: InstancesShare,
 ): Promise<readonly string[]> {
-  const present = await Promise.all(directories.map((directory) => isThere(directory)));
+  const present = await Promise.all(directories.map((directory) => isAccessible(directory)));
   if (!present.includes(true)) return [];
   const problems = [
     await limit('memory', directories, share.memoryBytes),
@@ -71,7 +71,7 @@ async function limit(
 ): Promise<string | undefined> {
   for (const directory of directories) {
     for (const file of files[controller]) {
-      if (!(await isThere(join(directory, file.limit)))) continue;
+      if (!(await isAccessible(join(directory, file.limit)))) continue;
       try {
         return await lowerLimit(join(directory, file.limit), join(directory, file.usage), max);
       } catch (error) {

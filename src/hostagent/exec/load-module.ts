@@ -1,4 +1,4 @@
-import { isThere } from '../../base/is-there.ts';
+import { isAccessible } from '../../base/is-accessible.ts';
 import type { CommandRunner } from './command.ts';
 
 /**
@@ -24,7 +24,7 @@ export async function loadModule(
   commands: CommandRunner,
   name: KernelModule,
   signal: AbortSignal,
-  exists: (path: string) => Promise<boolean> = isThere,
+  exists: (path: string) => Promise<boolean> = isAccessible,
 ): Promise<ModuleState> {
   if (await exists(evidence[name])) return 'present';
   await commands.run({ program: 'modprobe', args: [name] }, signal).catch(() => signal.throwIfAborted());

@@ -38,7 +38,7 @@ import { findBootEntry } from './start/boot-order.ts';
 import { decideLifecycle } from './start/decide-lifecycle.ts';
 import { findHold } from './start/find-hold.ts';
 import { reportStatus, type ReportStatusDeps } from './status/report-status.ts';
-import { lookAfterStrays, type StrayDeps } from './strays/look-after-strays.ts';
+import { reconcileStrays, type StrayDeps } from './strays/reconcile-strays.ts';
 import { ownsContainer } from './strays/owns-container.ts';
 
 export type ConvergeDeps = DetachNicsDeps &
@@ -135,7 +135,7 @@ async function observeInstance(deps: StrayDeps, pass: Pass, signal: AbortSignal)
   // This also detects the disk of a deleted instance whose pool could not be reached during the deletion.
   const hasOthers = strays.has(hostName) || (await records.listOf(hostName)).some((other) => other !== id);
   if (isFree && !hasOthers) return;
-  await lookAfterStrays(deps, hostName, stored, signal);
+  await reconcileStrays(deps, hostName, stored, signal);
   if (await look()) return;
   const message = 'this member has a stray instance with this name: see "muster stray list"';
   pass.resolution = { kind: 'blocked', reason: 'NameTaken', message };

@@ -10,12 +10,12 @@ import { setAgentCondition, uidOf, type Reconcile } from '../agent-tools.ts';
 import { arrive, type ArriveDeps } from '../move/arrive.ts';
 import { awaitsVolumes } from '../move/carried-volumes.ts';
 import { finishJoin, type FinishJoinDeps } from '../move/finish-join.ts';
-import { giveBack, type GiveBackDeps } from '../move/give-back.ts';
+import { revertDiskRename, type RevertRenameDeps } from '../move/revert-disk-rename.ts';
 import { leave } from '../move/leave.ts';
 import { moveLiveOverLink, type LinkedLiveDeps } from '../move/linked-live.ts';
 import { settleCopy } from '../move/settle-copy.ts';
 import { stopForHandover, type HandoverDeps } from '../move/stop-for-handover.ts';
-import { takeOverDisk, type TakeOverDeps } from '../move/take-over-disk.ts';
+import { takeOverDisk, type TakeOverDiskDeps } from '../move/take-over-disk.ts';
 import { converge, type ConvergeDeps } from './converge.ts';
 import { type SwapRootDeps, swapRootDisk } from './disk/swap-root-disk.ts';
 import type { Watches, Uses } from './instance-tools.ts';
@@ -23,18 +23,18 @@ import { instanceHostName, hostNameOf } from './names.ts';
 import { removeDeleted, type RemoveDeletedDeps } from './remove-instance.ts';
 import { commitReport, type CommitReportDeps } from './status/commit-report.ts';
 import { failedProbesOf } from './status/run-probe.ts';
-import { lookAfterUnknown } from './strays/look-after-strays.ts';
+import { reconcileUnknownInstance } from './strays/reconcile-strays.ts';
 
 type InstanceAgentDeps = ArriveDeps &
   ConvergeDeps &
   DrainInstanceDeps &
   FinishJoinDeps &
-  GiveBackDeps &
+  RevertRenameDeps &
   HandoverDeps &
   LinkedLiveDeps &
   RemoveDeletedDeps &
   SwapRootDeps &
-  TakeOverDeps &
+  TakeOverDiskDeps &
   Watches<'arriving' | 'leaving'>;
 
 /** Returns undefined to go on to the next step, or a result to end this reconcile. */
@@ -70,7 +70,7 @@ const deletionSteps: readonly Step[] = [
   drainInstance,
   takeOverDisk,
   swapRootDisk,
-  giveBack,
+  revertDiskRename,
   removeDeleted,
 ];
 
@@ -90,7 +90,7 @@ export function createInstanceAgent(deps: InstanceAgentDeps): Reconcile {
       forgetProbesAndDrain(deps, key);
       const leaving = deps.informers.leaving.get(key);
       return leaving === undefined
-        ? lookAfterUnknown(deps, parseKey(key), signal)
+        ? reconcileUnknownInstance(deps, parseKey(key), signal)
         : leave(deps, leaving, signal);
     }
     for (const step of stored.metadata.deletionTimestamp === undefined ? placedSteps : deletionSteps) {

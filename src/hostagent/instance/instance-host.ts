@@ -1,6 +1,6 @@
 import { readFile } from 'node:fs/promises';
 import { constants } from 'node:fs';
-import { isThere } from '../../base/is-there.ts';
+import { isAccessible } from '../../base/is-accessible.ts';
 import { type IdMap, parseIdMap } from '../id-map.ts';
 import { type InstancesShare, readShare } from '../cgroup/host-share.ts';
 
@@ -51,7 +51,7 @@ export async function readInstanceHost(): Promise<InstanceHost> {
     readAppArmor(),
     readText('/sys/devices/system/cpu/online'),
   ]);
-  const hasProfile = await isThere(seccompProfile, constants.R_OK);
+  const hasProfile = await isAccessible(seccompProfile, constants.R_OK);
   return {
     idMap: parseIdMap(subuid, subgid),
     cpus: cpus.trim(),
@@ -69,12 +69,12 @@ export async function readInstanceHost(): Promise<InstanceHost> {
 
 async function readAppArmor(): Promise<AppArmorSupport | undefined> {
   const isEnabled = (await readText('/sys/module/apparmor/parameters/enabled')).trim() === 'Y';
-  if (!isEnabled || !(await isThere('/sbin/apparmor_parser', constants.X_OK))) return undefined;
+  if (!isEnabled || !(await isAccessible('/sbin/apparmor_parser', constants.X_OK))) return undefined;
   const isYes = async (file: string): Promise<boolean> =>
     (await readText(`${appArmorDirectory}/${file}`)).trim() === 'yes';
   return {
     canStack: (await isYes('features/domain/stack')) && !(await isYes('.ns_stacked')),
-    hasVersion4: await isThere('/etc/apparmor.d/abi/4.0'),
+    hasVersion4: await isAccessible('/etc/apparmor.d/abi/4.0'),
   };
 }
 

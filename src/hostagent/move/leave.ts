@@ -5,7 +5,7 @@ import { isHandedOver, joinsDisks } from '../../api/placement/move.ts';
 import type { WorkResult } from '../../runtime/work-queue.ts';
 import { commitStatus, uidOf } from '../agent-tools.ts';
 import { hostNameOf, volumeName } from '../instance/names.ts';
-import { lookAfterUnknown, type StrayDeps } from '../instance/strays/look-after-strays.ts';
+import { reconcileUnknownInstance, type StrayDeps } from '../instance/strays/reconcile-strays.ts';
 
 const resumeMs = 2_000;
 const resumeRecheckMs = 200;
@@ -23,7 +23,7 @@ export async function leave(
   if (deletionTimestamp === undefined)
     return joinsDisks(stored) ? releaseDisks(deps, stored, signal) : undefined;
   // Record that this member's copy may be removed before ending the move, because the removal may outlast the object.
-  const result = await lookAfterUnknown(deps, { namespace, name }, signal);
+  const result = await reconcileUnknownInstance(deps, { namespace, name }, signal);
   if (isHandedOver(stored.status?.move))
     await commitStatus(deps, instances, stored, { move: undefined }, signal);
   return result;
@@ -45,5 +45,5 @@ async function releaseDisks(
     return { recheckMs: resumeRecheckMs };
   if ((await deps.driver.observe(name, signal))?.state === 'Running')
     await deps.driver.apply({ action: 'kill', name }, signal);
-  return lookAfterUnknown(deps, stored.metadata, signal);
+  return reconcileUnknownInstance(deps, stored.metadata, signal);
 }

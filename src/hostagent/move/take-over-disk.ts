@@ -18,7 +18,7 @@ import { recoverDisk, type RecoverDiskDeps } from '../storage/shared/recover-dis
 import { isJoinedArrival } from './joined-disks.ts';
 import { removeCopy, type RemoveCopyDeps } from './spare-disk.ts';
 
-export type TakeOverDeps = CommitReportDeps & RecoverDiskDeps & RemoveCopyDeps;
+export type TakeOverDiskDeps = CommitReportDeps & RecoverDiskDeps & RemoveCopyDeps;
 
 const soon: WorkResult = { recheckMs: 500 };
 
@@ -33,7 +33,7 @@ interface Given {
  * when the reconcile can continue.
  */
 export async function takeOverDisk(
-  deps: TakeOverDeps,
+  deps: TakeOverDiskDeps,
   stored: Instance,
   signal: AbortSignal,
 ): Promise<WorkResult | undefined> {
@@ -55,7 +55,7 @@ function findPool(stored: Instance): string | undefined {
 }
 
 async function takeUp(
-  deps: TakeOverDeps,
+  deps: TakeOverDiskDeps,
   given: Given,
   signal: AbortSignal,
 ): Promise<WorkResult | undefined> {
@@ -85,7 +85,7 @@ function isBeingRecovered({ status }: Instance): boolean {
 }
 
 async function obtain(
-  deps: TakeOverDeps,
+  deps: TakeOverDiskDeps,
   { stored, hostName, pool }: Given,
   volume: string,
   signal: AbortSignal,
@@ -122,7 +122,7 @@ export async function isStillOwn(
 
 /** Removes the leftovers of an earlier placement here, such as a mount that was taken over since, or a failed move's copy. */
 async function dropEarlierStay(
-  deps: TakeOverDeps,
+  deps: TakeOverDiskDeps,
   { stored, hostName }: Given,
   record: InstanceRecord,
   signal: AbortSignal,

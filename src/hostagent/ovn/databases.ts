@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import type { ClusterStatusOvnDatabase } from '../../api/generated/cluster.ts';
 import type { MemberStatusOvnDatabase } from '../../api/generated/member.ts';
 import { formatRemote, ovnDatabases, type OvnDatabase } from '../../api/network/ovn.ts';
-import { isThere } from '../../base/is-there.ts';
+import { isAccessible } from '../../base/is-accessible.ts';
 import { replaceFile } from '../../base/replace-file.ts';
 import { readText } from '../exec/read-text.ts';
 import type { TlsFiles } from './credentials.ts';
@@ -68,7 +68,7 @@ async function reconcileServer(
   const { schema, port, raftPort } = ovnDatabases[database];
   const { own, retired, tls } = desired;
   const file = join(directoryOf(tools), `${database}.db`);
-  if (!(await isThere(file))) await makeFile(tools, database, file, desired, signal);
+  if (!(await isAccessible(file))) await makeFile(tools, database, file, desired, signal);
   const listener = formatRemote(own.address, port).replace(/^ssl:(.*):(\d+)$/, 'pssl:$2:$1');
   const args = [`--remote=p${socketOf(tools, database)}`, `--remote=${listener}`, ...tls.args, file];
   await ensureDaemon(tools, { name: database, program: 'ovsdb-server', args, revision: tls.digest }, signal);
@@ -131,7 +131,7 @@ export async function maintainDatabases(tools: OvnTools, signal: AbortSignal): P
 
 /** Leaves the Raft clusters if they are reachable. Otherwise the others count this server until it is kicked. */
 export async function removeDatabases(tools: OvnTools, signal: AbortSignal): Promise<void> {
-  if (!(await isThere(directoryOf(tools)))) return;
+  if (!(await isAccessible(directoryOf(tools)))) return;
   await stopDaemon(tools, 'northd', signal);
   for (const database of both) {
     if ((await findDaemon(tools, database)) !== undefined)

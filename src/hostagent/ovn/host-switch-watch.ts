@@ -1,6 +1,6 @@
 import { stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import { isThere } from '../../base/is-there.ts';
+import { isAccessible } from '../../base/is-accessible.ts';
 import type { Clock } from '../../base/clock.ts';
 import { readText } from '../exec/read-text.ts';
 
@@ -40,7 +40,7 @@ export class HostSwitchWatch {
   async #hasJustEnded(): Promise<boolean> {
     const pid = Number(await readText(join(this.#runDirectory, 'ovs-vswitchd.pid')));
     // A crash leaves the pid file. A process that is alive belongs to another network namespace.
-    if (pid > 0) return !(await isThere(`/proc/${pid}`));
+    if (pid > 0) return !(await isAccessible(`/proc/${pid}`));
     // An orderly stop removes the pid file, which updates the directory's modification time.
     const changedMs = (await stat(this.#runDirectory).catch(() => undefined))?.mtimeMs ?? -Infinity;
     return this.#clock.now() - changedMs < restartMs;

@@ -1,6 +1,6 @@
 import { readlink, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { isThere } from '../../base/is-there.ts';
+import { isAccessible } from '../../base/is-accessible.ts';
 import { readText } from '../exec/read-text.ts';
 import { findDaemon, ensureDaemon, type OvnTools } from './daemons.ts';
 
@@ -59,7 +59,7 @@ export async function ensureOwnSwitch(
   const socket = join(directory, 'db.sock');
   const schema = await findSchema('openvswitch/vswitch');
   const run = (program: string, ...args: string[]) => commands.run({ program, args }, signal);
-  if (!(await isThere(file))) {
+  if (!(await isAccessible(file))) {
     await rm(`${file}.new`, { force: true });
     await run('ovsdb-tool', 'create', `${file}.new`, schema);
     await rename(`${file}.new`, file);
@@ -83,7 +83,7 @@ export async function ensureOwnSwitch(
 
 export async function findSchema(name: string): Promise<string> {
   const local = `/usr/local/share/${name}.ovsschema`;
-  return (await isThere(local)) ? local : `/usr/share/${name}.ovsschema`;
+  return (await isAccessible(local)) ? local : `/usr/share/${name}.ovsschema`;
 }
 
 interface Listing {

@@ -2,7 +2,7 @@ import { mkdir, rm } from 'node:fs/promises';
 import { geneveBytes } from '../../api/defaults.ts';
 import type { MemberStatusOvn } from '../../api/generated/member.ts';
 import { describeError } from '../../base/describe-error.ts';
-import { isThere } from '../../base/is-there.ts';
+import { isAccessible } from '../../base/is-accessible.ts';
 import { canonicalIp } from '../../base/net/canonical-ip.ts';
 import { readOnce } from '../../base/read-once.ts';
 import { KeyedMutex } from '../../base/keyed-mutex.ts';
@@ -177,7 +177,7 @@ export class OvnHost {
     const { tools } = this;
     const { commands, directory } = tools;
     this.state = { kind: 'waiting', message: 'waiting for OVN to start' };
-    if (!(await isThere(directory))) return;
+    if (!(await isAccessible(directory))) return;
     for (const key of [detourTable, probeBridge]) await keptStateOf(commands).release(key);
     // The switch's interfaces outlive its daemons, so the switch is started temporarily to remove them.
     if ((await findProgram('ovs-vswitchd')) !== undefined) {

@@ -1,6 +1,6 @@
 // OVN's own tunnels carry only its logical networks. This bridge joins the members through the same Geneve port, under a
 // key of its own, so that they can probe the path.
-import { isThere } from '../../base/is-there.ts';
+import { isAccessible } from '../../base/is-accessible.ts';
 import { canonicalIp } from '../../base/net/canonical-ip.ts';
 import { sha256Hex } from '../../base/sha256-hex.ts';
 import { expectAddress, expectLink, expectSysctl, expectUp } from '../drift/expectation.ts';
@@ -35,7 +35,7 @@ export async function keepProbeBridge(
 ): Promise<string | undefined> {
   const kept = keptStateOf(commands);
   const mtu = desired.largestMtu + geneveOptionBytes;
-  if (mtu < 1_280 || !(await isThere('/proc/sys/net/ipv6'))) return undefined;
+  if (mtu < 1_280 || !(await isAccessible('/proc/sys/net/ipv6'))) return undefined;
   const address = canonicalIp(
     `fe80:${sha256Hex(desired.tunnelAddress).slice(0, 16).replaceAll(/.{4}/g, ':$&')}`,
   );

@@ -1,5 +1,5 @@
 import { humanizeBytes } from '../../api/formats/quantity.ts';
-import { isThere } from '../../base/is-there.ts';
+import { isAccessible } from '../../base/is-accessible.ts';
 import { gibibyte } from '../../base/sizes.ts';
 import { HostError, isHostError } from '../exec/host-error.ts';
 import type { PoolRef } from './driver.ts';
@@ -58,7 +58,7 @@ export async function identify(
 }
 
 export async function requireBlank(files: PoolFiles, pool: PoolRef, signal: AbortSignal): Promise<void> {
-  if (!(await isThere(pool.source))) {
+  if (!(await isAccessible(pool.source))) {
     const advice = 'set another source in spec.members';
     throw new HostError(
       'NotFound',

@@ -66,7 +66,7 @@ export async function receiveTree(
       { ...reception, pool, entries, own, source, snapshot: undefined, entry: volume },
       signal,
     );
-  if (!isChanging && reception.isRepeated !== true) await tidy(deps, pool, reception, signal);
+  if (!isChanging && reception.isRepeated !== true) await cleanUp(deps, pool, reception, signal);
 }
 
 async function receivePart(deps: TreeTransferDeps, part: Part, signal: AbortSignal): Promise<void> {
@@ -171,7 +171,7 @@ async function fillByStream(
 }
 
 /** Removes what only the transfer needed, and snapshots that the sender has deleted since an earlier pass. */
-async function tidy(
+async function cleanUp(
   deps: TreeTransferDeps,
   pool: PoolRef,
   { volume, offer, keepsBase = false }: Reception,

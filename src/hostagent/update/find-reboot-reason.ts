@@ -1,5 +1,5 @@
 import { release } from 'node:os';
-import { isThere } from '../../base/is-there.ts';
+import { isAccessible } from '../../base/is-accessible.ts';
 import { listDirectory } from '../exec/list-directory.ts';
 
 const mark = '/run/reboot-required';
@@ -8,7 +8,7 @@ const mark = '/run/reboot-required';
 export async function findRebootReason(): Promise<string | undefined> {
   const newer = findNewerKernel(release(), await listDirectory('/boot').catch(() => []));
   if (newer !== undefined) return `kernel ${newer} is installed, but ${release()} is running`;
-  return (await isThere(mark)) ? `a package requested it in ${mark}` : undefined;
+  return (await isAccessible(mark)) ? `a package requested it in ${mark}` : undefined;
 }
 
 /** Debian writes no marker for a new kernel. Only the running flavor counts, because the host does not boot any other. */

@@ -1,4 +1,4 @@
-import { isThere } from '../../base/is-there.ts';
+import { isAccessible } from '../../base/is-accessible.ts';
 import { briefLine } from '../../base/plain-line.ts';
 import type { CommandRunner } from '../exec/command.ts';
 import { readText } from '../exec/read-text.ts';
@@ -27,7 +27,10 @@ export function createHostSystem(commands: CommandRunner): HostSystem {
     (await run(signal, 'systemctl', 'show', '--value', `--property=${property}`, name)).trim();
   return {
     async isPackagedService(signal) {
-      if (!(await isThere('/run/systemd/system')) || !(await isThere('/var/lib/dpkg/info/muster.list')))
+      if (
+        !(await isAccessible('/run/systemd/system')) ||
+        !(await isAccessible('/var/lib/dpkg/info/muster.list'))
+      )
         return false;
       return (await show('muster.service', 'MainPID', signal)) === String(process.pid);
     },

@@ -33,7 +33,7 @@ export function createUpdateAgent(deps: UpdateAgentDeps): Reconcile {
     status.canUpdate = canUpdate || undefined;
     const { update: request } = stored.spec;
     if (request !== undefined)
-      status.update = canUpdate ? await carryOut(deps, request, signal) : refuse(request);
+      status.update = canUpdate ? await executeUpdate(deps, request, signal) : refuse(request);
     describeReboot(draft, await deps.findRebootReason(), deps.clock.now());
     await commitDraft(deps, resource, stored, draft, signal);
     return { recheckMs: request === undefined ? resyncMs : busyRecheckMs };
@@ -68,7 +68,7 @@ function describeReboot(draft: Member, reason: string | undefined, nowMs: number
     );
 }
 
-async function carryOut(
+async function executeUpdate(
   deps: UpdateAgentDeps,
   request: string,
   signal: AbortSignal,

@@ -1,7 +1,7 @@
 import { constants, mkdir, rm, utimes, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Clock } from '../../base/clock.ts';
-import { isThere } from '../../base/is-there.ts';
+import { isAccessible } from '../../base/is-accessible.ts';
 import { replaceFile } from '../../base/replace-file.ts';
 import { systemCodeOf } from '../../base/system-code-of.ts';
 import type { CommandRunner } from '../exec/command.ts';
@@ -85,5 +85,5 @@ export function parseLinks(text: string): readonly HostLink[] {
 }
 
 async function canRun(path: string): Promise<boolean> {
-  return isThere(path, constants.X_OK);
+  return isAccessible(path, constants.X_OK);
 }

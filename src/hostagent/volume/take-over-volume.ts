@@ -13,14 +13,14 @@ import { recoverDisk, type RecoverDiskDeps } from '../storage/shared/recover-dis
 import { volumeIdOf } from './volume-id.ts';
 import type { VolumeRecord } from './volume-record.ts';
 
-interface TakeOverDeps extends Pick<AgentTools, 'clock'>, RecoverDiskDeps {
+interface TakeOverVolumeDeps extends Pick<AgentTools, 'clock'>, RecoverDiskDeps {
   readonly disks: Pick<InstanceDisks, 'detach'> & RecoverDiskDeps['disks'];
   readonly records: RecordStore<VolumeRecord>;
 }
 
 /** Takes over a volume of a shared pool from another member. Returns a condition while it has to wait. */
 export async function takeOverVolume(
-  deps: TakeOverDeps,
+  deps: TakeOverVolumeDeps,
   stored: StorageVolume,
   signal: AbortSignal,
 ): Promise<ConditionText | undefined> {
@@ -62,7 +62,7 @@ export async function takeOverVolume(
 
 /** False for a volume that is moving here from another member, while that member still has time to flush and release it. */
 async function isRecoverable(
-  { clock, disks, records }: TakeOverDeps,
+  { clock, disks, records }: TakeOverVolumeDeps,
   stored: StorageVolume,
 ): Promise<boolean> {
   const { spec, status } = stored;
@@ -74,7 +74,7 @@ async function isRecoverable(
 
 /** Whether a live-migrated VM has used the volume here for longer than the source should need to release it. */
 function isOverdue(
-  { clock }: TakeOverDeps,
+  { clock }: TakeOverVolumeDeps,
   { status }: StorageVolume,
   record: VolumeRecord | undefined,
 ): boolean {

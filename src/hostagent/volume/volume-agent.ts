@@ -41,7 +41,7 @@ export interface VolumeAgentDeps
     RestoreVolumeDeps,
     SnapshotOriginDeps {
   readonly images: Pick<Informer<Image>, 'get'>;
-  readonly copies: Pick<VolumeCopies, 'receiveOne' | 'tidy'>;
+  readonly copies: Pick<VolumeCopies, 'receiveOne' | 'removeUnneeded'>;
   readonly disks: Pick<
     InstanceDisks,
     | 'changeSnapshot'
@@ -79,15 +79,15 @@ const resyncMs = 10 * 60_000;
 export function createVolumeAgent(deps: VolumeAgentDeps): Reconcile {
   return async (key, signal) => {
     const stored = deps.volumes.get(key);
-    const tidy = () => deps.copies.tidy(key, stored && volumeIdOf(stored), signal);
+    const removeUnneeded = () => deps.copies.removeUnneeded(key, stored && volumeIdOf(stored), signal);
     const fetching = await fetchVolume(deps, key, signal);
-    if (stored === undefined) return fetching ?? tidy();
+    if (stored === undefined) return fetching ?? removeUnneeded();
     const own = await lookAfter(deps, stored, signal).catch(async (error: unknown) => {
       // Remove stale copies even after a failure, because they may be what fills the pool.
-      await tidy();
+      await removeUnneeded();
       throw error;
     });
-    const ofCopies = await tidy();
+    const ofCopies = await removeUnneeded();
     return (ofCopies?.recheckMs ?? Infinity) < (own?.recheckMs ?? Infinity) ? ofCopies : own;
   };
 }

@@ -32,7 +32,7 @@ interface VolumeCopiesDeps extends AgentTools, OrphanDeps, TrashVolumeDeps {
   readonly strays: Pick<StrayVolumes, 'list' | 'set'>;
   readonly listOrphans: () => readonly Orphan[];
   readonly isMounted: (pool: string, id: string, signal: AbortSignal) => Promise<boolean>;
-  /** Schedules a call of `tidy`. */
+  /** Schedules a call of `removeUnneeded`. */
   readonly wake: (key: string) => void;
 }
 
@@ -103,7 +103,11 @@ export class VolumeCopies {
   }
 
   /** Removes the copies with this name that are no longer needed. `ownId` is this member's own volume, which is not a copy. */
-  async tidy(key: string, ownId: string | undefined, signal: AbortSignal): Promise<WorkResult | undefined> {
+  async removeUnneeded(
+    key: string,
+    ownId: string | undefined,
+    signal: AbortSignal,
+  ): Promise<WorkResult | undefined> {
     const { records, strays } = this.#deps;
     const ids = (await records.list()).filter((id) => keyOfVolumeId(id) === key && id !== ownId);
     const orphans = this.#deps.listOrphans().filter(({ id }) => keyOfVolumeId(id) === key);

@@ -1,7 +1,7 @@
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Clock } from '../../base/clock.ts';
-import { isThere } from '../../base/is-there.ts';
+import { isAccessible } from '../../base/is-accessible.ts';
 import { replaceFile } from '../../base/replace-file.ts';
 import type { CommandRunner } from '../exec/command.ts';
 import { HostError, isHostError } from '../exec/host-error.ts';
@@ -80,7 +80,7 @@ export class ZoneServer {
     const config = buildServerConfig(this.directory, port);
     const isSame = (await readText(join(this.directory, 'knot.conf'))) === config;
     if (isSame && (await findService(this.#service)) !== undefined) return;
-    if (!(await isThere('/usr/sbin/knotd')))
+    if (!(await isAccessible('/usr/sbin/knotd')))
       throw new HostError('NotSupported', 'serving zones requires Knot DNS: apt-get install knot');
     await stopService(this.#service, this.#clock, signal);
     this.#loaded.clear();

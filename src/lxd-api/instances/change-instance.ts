@@ -12,7 +12,12 @@ import {
 import { findNewDuplicateNics } from '../../api/network/duplicate-nics.ts';
 import { asObject } from '../../base/json-object.ts';
 import { applyMergePatch } from '../../base/merge-patch.ts';
-import { showInstance, showStatus, showWritable, type Surroundings } from '../../lxd/views/instance-view.ts';
+import {
+  showInstance,
+  showStatus,
+  showWritable,
+  type ReferencedObjects,
+} from '../../lxd/views/instance-view.ts';
 import { mergeDiff } from '../../runtime/commit.ts';
 import type { Body } from '../body.ts';
 import type { Call } from '../call.ts';
@@ -38,7 +43,11 @@ import { removeAndWait } from '../resources/writes.ts';
 
 /** The reasons of `Ready` for a device that no retry can attach. */
 const deviceFaults = ['AddressTaken', 'DeviceNotHere', 'InvalidProxy', 'NotServed', 'WrongContentType'];
-const nothingAround: Surroundings = { profiles: new Map(), images: new Map(), poolsOfVolumes: new Map() };
+const nothingAround: ReferencedObjects = {
+  profiles: new Map(),
+  images: new Map(),
+  poolsOfVolumes: new Map(),
+};
 
 /** Handles PUT, which replies with an operation, and PATCH, which replies once the change is done. */
 export async function changeInstance(call: Call): Promise<Reply> {

@@ -53,7 +53,7 @@ export async function changeState(call: Call): Promise<Reply> {
   const [instance, body] = await Promise.all([getInstance(call), call.readBody()]);
   const change = readChange(body);
   const { description } = actions[change.action];
-  return startOn(call, instance, description, (lasting) => carryOut(lasting, instance, change));
+  return startOn(call, instance, description, (lasting) => applyStateChange(lasting, instance, change));
 }
 
 /** `PUT /instances`, for `lxc stop --all`. */
@@ -65,7 +65,7 @@ export async function changeAllStates(call: Call): Promise<Reply> {
   const failures: string[] = [];
   async function lane(lasting: Call): Promise<void> {
     for (const one of waiting)
-      await carryOut(lasting, one, change).catch((error: unknown) =>
+      await applyStateChange(lasting, one, change).catch((error: unknown) =>
         failures.push(` - Instance: ${one.metadata.name}: ${describeError(error)}`),
       );
   }
@@ -100,7 +100,7 @@ function isConcerned(instance: Instance, { action }: StateChange): boolean {
   );
 }
 
-async function carryOut(call: Call, instance: Instance, change: StateChange): Promise<void> {
+async function applyStateChange(call: Call, instance: Instance, change: StateChange): Promise<void> {
   const { action } = change;
   if (!isConcerned(instance, change)) throw new Error(describeRefusal(instance, action));
   if (action === 'restart') return restart(call, instance, change);

@@ -11,7 +11,7 @@ import { defaultProfile } from '../../api/names.ts';
 import { keyInNamespaceOf } from '../../api/resource.ts';
 import { instanceRules } from '../../lxd/instance-settings.ts';
 import { rememberConfig, showConfig } from '../../lxd/views/config-view.ts';
-import type { Surroundings } from '../../lxd/views/instance-view.ts';
+import type { ReferencedObjects } from '../../lxd/views/instance-view.ts';
 import { waitFor } from '../../runtime/wait-for.ts';
 import type { Body } from '../body.ts';
 import type { Call } from '../call.ts';
@@ -127,7 +127,7 @@ function readArchitecture(body: Body): InstanceSpec['architecture'] {
 }
 
 /** Defaults the restart policy to `Never`, as in LXD. Muster's own default restarts an instance that powers off. */
-function stayStoppedAfterPoweroff(instance: Instance, { profiles }: Surroundings): Instance {
+function stayStoppedAfterPoweroff(instance: Instance, { profiles }: ReferencedObjects): Instance {
   const { boot, profiles: names = [defaultProfile] } = instance.spec;
   const isInherited = names.some(
     (name) => profiles.get(keyInNamespaceOf(instance, name))?.config['boot.autorestart'] !== undefined,

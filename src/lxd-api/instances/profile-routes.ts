@@ -4,7 +4,7 @@ import type { Profile } from '../../api/generated/profile.ts';
 import { instances, profiles } from '../../api/generated/resources.ts';
 import { defaultNamespace, defaultProfile } from '../../api/names.ts';
 import { isSharing } from '../../api/sharing.ts';
-import { showProfile, type Layer, type Surroundings } from '../../lxd/views/instance-view.ts';
+import { showProfile, type Layer, type ReferencedObjects } from '../../lxd/views/instance-view.ts';
 import { renameProfile } from '../../operations/rename-profile.ts';
 import { waitFor } from '../../runtime/wait-for.ts';
 import type { Call, RouteGroup } from '../call.ts';
@@ -33,7 +33,7 @@ export const profileRoutes: RouteGroup = {
 
 const deletionMs = 20_000;
 
-function viewProfile(profile: Profile, around: Pick<Surroundings, 'poolsOfVolumes'>): Layer {
+function viewProfile(profile: Profile, around: Pick<ReferencedObjects, 'poolsOfVolumes'>): Layer {
   const layer = showProfile(profile, around);
   return { ...layer, devices: splitDevices(profile, layer.devices).shown };
 }

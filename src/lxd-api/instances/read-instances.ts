@@ -8,7 +8,7 @@ import {
   showSnapshot,
   showWritable,
   type InstanceView,
-  type Surroundings,
+  type ReferencedObjects,
 } from '../../lxd/views/instance-view.ts';
 import { showState, type Usage } from '../../lxd/views/state-view.ts';
 import { requestOnce } from '../../runtime/request.ts';
@@ -55,7 +55,7 @@ export async function readState(call: Call): Promise<Reply> {
 async function showFull(
   call: Call,
   all: readonly Instance[],
-  around: Surroundings,
+  around: ReferencedObjects,
 ): Promise<readonly InstanceView[]> {
   const selector = all.length === 1 ? `spec.of.name=${all[0]?.metadata.name ?? ''}` : undefined;
   const [taken = [], usages, lans] = await Promise.all([

@@ -11,7 +11,7 @@ import {
 import { instanceType } from '../../api/defaults.ts';
 import { keyOf } from '../../api/resource.ts';
 import type { Site } from '../../lxd/forms/lxd-form.ts';
-import { showProfile, type Surroundings } from '../../lxd/views/instance-view.ts';
+import { showProfile, type ReferencedObjects } from '../../lxd/views/instance-view.ts';
 import type { Call } from '../call.ts';
 import { getObject, listIfAllowed } from '../objects.ts';
 import { notFound } from '../reply.ts';
@@ -32,7 +32,7 @@ export function isInCollection({ collection, query }: Call, { spec }: Instance):
 export async function readRelatedObjects(
   call: Call,
   shown: readonly (Instance | Profile)[],
-): Promise<Surroundings> {
+): Promise<ReferencedObjects> {
   const [allProfiles = [], allImages = []] = await Promise.all([
     listIfAllowed(call, profiles),
     listIfAllowed(call, images),

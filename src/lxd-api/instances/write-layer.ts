@@ -16,7 +16,7 @@ import { showDevices, writeDevices } from '../../lxd/views/device-view.ts';
 import {
   findPoolFor,
   type Layer,
-  type Surroundings,
+  type ReferencedObjects,
   type WritableInstance,
 } from '../../lxd/views/instance-view.ts';
 import type { Body } from '../body.ts';
@@ -69,7 +69,7 @@ export async function writeLayer<T extends Instance | Profile>(
   call: Call,
   object: T,
   { description, config, devices }: Layer,
-  around: Pick<Surroundings, 'poolsOfVolumes'>,
+  around: Pick<ReferencedObjects, 'poolsOfVolumes'>,
 ): Promise<T> {
   const described = { ...object, spec: { ...object.spec, description: description || undefined } };
   const configured = writeConfig(
@@ -122,7 +122,10 @@ export async function writeInstance(
   call: Call,
   instance: Instance,
   wanted: Omit<WritableInstance, 'architecture'>,
-  { around, shown }: { readonly around: Surroundings; readonly shown: Pick<WritableInstance, 'profiles'> },
+  {
+    around,
+    shown,
+  }: { readonly around: ReferencedObjects; readonly shown: Pick<WritableInstance, 'profiles'> },
 ): Promise<Instance> {
   const hasNewProfiles = !isDeepStrictEqual(wanted.profiles, shown.profiles);
   for (const name of hasNewProfiles ? wanted.profiles : []) {

@@ -4,7 +4,12 @@ import type { NetworkForward } from '../../api/generated/network-forward.ts';
 import type { Network } from '../../api/generated/network.ts';
 import { networkForwards, networks } from '../../api/generated/resources.ts';
 import { admitsNamespace } from '../../api/network/network.ts';
-import { acceptedCondition, hasPortTwice, isGranted, listForwardedPorts } from '../../api/policy/forwards.ts';
+import {
+  acceptedCondition,
+  hasDuplicatePort,
+  isGranted,
+  listForwardedPorts,
+} from '../../api/policy/forwards.ts';
 import { keyOf } from '../../api/resource.ts';
 import { canonicalIp } from '../../base/net/canonical-ip.ts';
 import { containsSubnet } from '../../base/net/subnets.ts';
@@ -188,7 +193,8 @@ function writeForward(stored: NetworkForward, body: Body, { status }: Network): 
     ports: ports.length === 0 ? undefined : ports,
     otherPorts: (address !== '' && ports.length > 0) || undefined,
   };
-  if (ports.length <= maxPorts && hasPortTwice({ spec })) throw new LxdError(400, 'Two of the ports overlap');
+  if (ports.length <= maxPorts && hasDuplicatePort({ spec }))
+    throw new LxdError(400, 'Two of the ports overlap');
   const subnet = (spec.listenAddress.includes(':') ? status?.ipv6Address : status?.ipv4Address) ?? '';
   const stray = [address, ...ports.map(({ targetAddress = '' }) => targetAddress)].find(
     (one) => one !== '' && (isIP(one) === 0 || !containsSubnet(subnet, one)),

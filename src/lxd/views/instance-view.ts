@@ -15,7 +15,7 @@ import { showConfig } from './config-view.ts';
 import { showDevices, type FindPool } from './device-view.ts';
 
 /** What instances refer to, by `namespace/name`. */
-export interface Surroundings {
+export interface ReferencedObjects {
   readonly profiles: ReadonlyMap<string, Layer>;
   readonly images: ReadonlyMap<string, Image>;
   readonly poolsOfVolumes: ReadonlyMap<string, string>;
@@ -70,18 +70,18 @@ export function showStatus({
 
 export function findPoolFor(
   object: Instance | Profile,
-  { poolsOfVolumes }: Pick<Surroundings, 'poolsOfVolumes'>,
+  { poolsOfVolumes }: Pick<ReferencedObjects, 'poolsOfVolumes'>,
 ): FindPool {
   return (volume) => poolsOfVolumes.get(keyInNamespaceOf(object, volume));
 }
 
-export function showProfile(profile: Profile, around: Pick<Surroundings, 'poolsOfVolumes'>): Layer {
+export function showProfile(profile: Profile, around: Pick<ReferencedObjects, 'poolsOfVolumes'>): Layer {
   const devices = showDevices(profile, findPoolFor(profile, around));
   return { config: showConfig(profileRules, profile), description: profile.spec.description ?? '', devices };
 }
 
 /** Returns the fields that a PUT can change, which the ETag covers. They include no `volatile.*` or `image.*` keys. */
-export function showWritable(instance: Instance, around: Surroundings): WritableInstance {
+export function showWritable(instance: Instance, around: ReferencedObjects): WritableInstance {
   const { architecture, description = '', ephemeral = false } = instance.spec;
   return {
     architecture: architecture ?? findImage(instance, around)?.status?.architecture ?? 'x86_64',
@@ -93,7 +93,7 @@ export function showWritable(instance: Instance, around: Surroundings): Writable
   };
 }
 
-export function showInstance(instance: Instance, around: Surroundings): InstanceView {
+export function showInstance(instance: Instance, around: ReferencedObjects): InstanceView {
   const { metadata, spec, status } = instance;
   const own = showWritable(instance, around);
   const layers = [
@@ -129,7 +129,7 @@ export function selectShownSnapshots(all: readonly Snapshot[]): readonly Snapsho
 }
 
 /** A snapshot without settings, such as one of an earlier release, shows those that the instance has now. */
-export function showSnapshot(snapshot: Snapshot, instance: Instance, around: Surroundings) {
+export function showSnapshot(snapshot: Snapshot, instance: Instance, around: ReferencedObjects) {
   const then = showInstance(withSettingsOf(instance, snapshot) ?? instance, around);
   const { architecture, config, devices, ephemeral, profiles, last_used_at } = then;
   return {
@@ -150,7 +150,7 @@ export function showSnapshot(snapshot: Snapshot, instance: Instance, around: Sur
 }
 
 /** Returns undefined if the Image has been updated since the disk was created from it. */
-function findImage(instance: Instance, { images }: Surroundings): Image | undefined {
+function findImage(instance: Instance, { images }: ReferencedObjects): Image | undefined {
   const image = images.get(keyInNamespaceOf(instance, instance.spec.image ?? ''));
   return (instance.status?.imageDigest ?? image?.status?.digest) === image?.status?.digest
     ? image

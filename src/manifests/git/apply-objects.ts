@@ -48,7 +48,10 @@ export async function applyPlanned(
 }
 
 /** Returns the cached finding if it is still valid. */
-export function recall({ findings, watches }: ApplyDeps, planned: PlannedObject): Finding | undefined {
+export function findCachedFinding(
+  { findings, watches }: ApplyDeps,
+  planned: PlannedObject,
+): Finding | undefined {
   const finding = findings.get(planned.key);
   const holds =
     finding !== undefined &&
@@ -73,7 +76,7 @@ export async function applyObjects(
 ): Promise<readonly Diagnostic[]> {
   const problems: Diagnostic[] = [];
   for (const planned of objects) {
-    const known = recall(deps, planned);
+    const known = findCachedFinding(deps, planned);
     if (known !== undefined && (manner.isDryRun || known.drift === undefined)) continue;
     try {
       await applyAndNote(deps, planned, manner, signal);

@@ -6,7 +6,7 @@ import { describeError } from '../../base/describe-error.ts';
 import { briefLine } from '../../base/plain-line.ts';
 import type { Diagnostic } from '../../documents/document-error.ts';
 import { describeRef, formatRef, refOf } from '../object-ref.ts';
-import { applyObjects, recall, type ApplyDeps, type ApplyMode } from './apply-objects.ts';
+import { applyObjects, findCachedFinding, type ApplyDeps, type ApplyMode } from './apply-objects.ts';
 import type { Erasure, Loss, Withheld } from './erasure.ts';
 import { listLines, longestLine, planChanges } from './plan-changes.ts';
 import type { PlannedObject } from './plan-commit.ts';
@@ -42,7 +42,7 @@ export class ErasureGuard {
     const { objects } = this.#kept.plan;
     if (manner.isDryRun) return applyObjects(this.#deps, objects, manner, signal);
     const due = objects.filter((planned) => {
-      const known = recall(this.#deps, planned);
+      const known = findCachedFinding(this.#deps, planned);
       return known === undefined || known.drift !== undefined;
     });
     return this.#applyPart(due, manner, signal);

@@ -14,7 +14,7 @@ import { describeError } from '../../base/describe-error.ts';
 import { briefLine } from '../../base/plain-line.ts';
 import type { ClusterApi } from '../../runtime/cluster-api.ts';
 import { inventoryName, parseInventory } from '../inventory.ts';
-import { recall, type ApplyDeps } from './apply-objects.ts';
+import { findCachedFinding, type ApplyDeps } from './apply-objects.ts';
 import { listPruned } from './list-pruned.ts';
 import { listLines, longestLine, planChanges } from './plan-changes.ts';
 import type { Hold, Kept } from './repository-state.ts';
@@ -66,7 +66,7 @@ async function requestPlan(
   );
   const pruned = await listPruned(accountApi, { repository, kinds, before, after: plan.inventory }, signal);
   const sent = plan.objects.filter((planned) => {
-    const known = recall(deps, planned);
+    const known = findCachedFinding(deps, planned);
     return known === undefined || known.drift !== undefined;
   });
   const changes = [

@@ -3,7 +3,7 @@ import type { KubernetesObject } from '../../api/meta.ts';
 import type { Diagnostic } from '../../documents/document-error.ts';
 import { isSameRequest } from '../../runtime/commit.ts';
 import { formatKind, listDefined } from '../kinds.ts';
-import { applyPlanned, recall, toProblem, type ApplyDeps } from './apply-objects.ts';
+import { applyPlanned, findCachedFinding, toProblem, type ApplyDeps } from './apply-objects.ts';
 import type { PlannedObject } from './plan-commit.ts';
 
 const maxProblems = 50;
@@ -20,7 +20,7 @@ export async function tryCommit(
     for (const thing of listBrought(planned)) coming.add(thing);
   };
   for (const planned of objects) {
-    const known = recall(deps, planned);
+    const known = findCachedFinding(deps, planned);
     if (known !== undefined && known.drift === undefined) continue;
     // Skipped, because the commit itself defines its kind, so its schema does not exist yet.
     if (coming.has(`kind ${formatKind(planned.resource)}`)) continue;

@@ -5,7 +5,7 @@ import { pause } from '../../runtime/backoff.ts';
 import { isWildcard, parseAddress, requireAddress } from '../client/address.ts';
 import { tryMember } from '../client/post-to-member.ts';
 import { changeConfig } from '../files/config.ts';
-import { credentialsOf } from '../standing/query-membership.ts';
+import { credentialsOf } from '../validity/query-membership.ts';
 import { explainListenError } from './api-listeners.ts';
 import { certify } from './certificate-hosts.ts';
 import { chooseNextListen } from './choose-listen.ts';

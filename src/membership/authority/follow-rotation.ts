@@ -8,12 +8,12 @@ import { isAborted } from '../../runtime/backoff.ts';
 import type { ClusterApi } from '../../runtime/cluster-api.ts';
 import { followChanges } from '../../runtime/follow-changes.ts';
 import { editOwnStatus } from '../edit-own-status.ts';
-import { carryOut, type CarryOutDeps } from './carry-out.ts';
+import { applyRotationStep, type RotationStepDeps } from './apply-rotation-step.ts';
 import { readRotationFile } from './rotation-file.ts';
 import { isOpen, viewOf, type CaRotation, type OpenRotation } from './rotation-record.ts';
 import type { StoredRotation } from './stored-rotation.ts';
 
-export interface FollowRotationDeps extends CarryOutDeps {
+export interface FollowRotationDeps extends RotationStepDeps {
   readonly record: StoredRotation;
   /** Authenticates as a controller. */
   readonly clusterApi: Pick<ClusterApi, 'get' | 'mergePatch'>;
@@ -67,7 +67,7 @@ async function look(deps: FollowRotationDeps, done: Done, signal: AbortSignal): 
   const duty = planRotationStep(exchange, begun, context.identity.authority.certPem);
   const key = `${duty.kind} ${revision}`;
   if (key === done.duty) return true;
-  if (duty.kind === 'carry out') await carryOut(deps, duty.exchange);
+  if (duty.kind === 'carry out') await applyRotationStep(deps, duty.exchange);
   if (duty.kind !== 'rest' && !(await report(deps, duty, signal))) return false;
   done.duty = key;
   return true;

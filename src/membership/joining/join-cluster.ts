@@ -3,7 +3,7 @@ import { OperatorError } from '../../base/operator-error.ts';
 import type { Peer } from '../../consensus/membership/membership.ts';
 import { pause } from '../../runtime/backoff.ts';
 import type { OpenRotation } from '../authority/rotation-record.ts';
-import { approachCluster, explainRefusal, type JoiningHost } from '../client/approach-cluster.ts';
+import { findReachableMember, explainRefusal, type JoiningHost } from '../client/find-reachable-member.ts';
 import { joinPath } from '../client/join-protocol.ts';
 import { tryMember } from '../client/post-to-member.ts';
 
@@ -38,7 +38,7 @@ const longestConnectMs = 30_000;
 /** Tries the token's addresses in turn, until a member admits this host. */
 export async function joinCluster(options: JoinOptions, parent: AbortSignal): Promise<JoinAnswer> {
   const { token, clock } = options;
-  const { memberAddress: first, credentials, request: content } = await approachCluster(options, parent);
+  const { memberAddress: first, credentials, request: content } = await findReachableMember(options, parent);
   options.report(`found the cluster at ${first}; its certificate matches the token`);
   const addresses = [...new Set([first, ...token.addresses])];
   using deadline = createDeadline(clock, timeoutMs, 'joining', parent);

@@ -3,7 +3,7 @@ import { parseFailoverScope } from '../../api/link/failover.ts';
 import type { LinkPeer } from '../../api/link/link-secrets.ts';
 import { buildLinkContext } from '../../apiserver/authn/links.ts';
 import { followAddresses, type Probed } from '../../reconcilers/clusterlink/follow-addresses.ts';
-import type { Asked } from '../../reconcilers/clusterlink/link-status.ts';
+import type { LinkProbe } from '../../reconcilers/clusterlink/link-status.ts';
 import { isAddressList } from '../client/link-token.ts';
 import { askMember, type Reply } from './ask-member.ts';
 import { trustPeer } from './dial-link.ts';
@@ -11,7 +11,7 @@ import type { LinkPass } from './link-pass.ts';
 import { linkPath } from './link-protocol.ts';
 
 /** Probes all members of the other cluster in parallel, and updates the stored addresses from their responses. */
-export async function probePeer(pass: LinkPass, peer: LinkPeer): Promise<Asked> {
+export async function probePeer(pass: LinkPass, peer: LinkPeer): Promise<LinkProbe> {
   const { link, clock, signal } = pass;
   const trust = trustPeer(peer, buildLinkContext(pass.record()));
   const probed = await Promise.all(

@@ -2,7 +2,7 @@ import { X509Certificate } from 'node:crypto';
 import { authorityPath } from '../../api/cluster/authority.ts';
 import type { PublicSite } from '../../api/link/link-secrets.ts';
 import { describeError } from '../../base/describe-error.ts';
-import type { Asked, Pending } from '../../reconcilers/clusterlink/link-status.ts';
+import type { LinkProbe, Pending } from '../../reconcilers/clusterlink/link-status.ts';
 import { fetchAuthority, fetchFingerprint } from '../client/inspect-member.ts';
 import { fingerprintOf } from '../pki/keys.ts';
 import { askMember } from './ask-member.ts';
@@ -14,7 +14,7 @@ import { describeFailure } from './probe-peer.ts';
 const maxAuthorities = 2;
 
 /** Probes a public link. The other cluster does not know the link, and is verified by its CA, as its own clients do. */
-export async function probeSite(pass: LinkPass): Promise<Asked | Pending> {
+export async function probeSite(pass: LinkPass): Promise<LinkProbe | Pending> {
   const { link, clock, signal } = pass;
   const { site: known } = pass.record();
   const site = known !== undefined && known.confirmed === link.spec.fingerprint ? known : await confirm(pass);

@@ -9,7 +9,7 @@ import { isOnline, unavailability } from '../member/availability.ts';
 import { settled, type Step } from '../step.ts';
 import { findReport, type CephDeps } from './ceph-view.ts';
 
-type Seat = CephClusterStatusMonitor;
+type Monitor = CephClusterStatusMonitor;
 
 const maxSeats = 3;
 /** How long a monitor may be down. Ceph itself waits this long for an OSD, and a reboot takes less. */
@@ -43,11 +43,11 @@ export const monitors: Step<Draft<CephCluster>, CephDeps> = {
   },
 };
 
-function changeOne(seats: Seat[], members: readonly Member[], nowMs: number): Seat[] {
+function changeOne(seats: Monitor[], members: readonly Member[], nowMs: number): Monitor[] {
   const [spare] = listSpares(seats, members);
-  const countIn = (some: readonly Seat[]): number =>
+  const countIn = (some: readonly Monitor[]): number =>
     some.filter((seat) => seat.outSince === undefined).length;
-  const isLost = ({ outSince }: Seat): boolean =>
+  const isLost = ({ outSince }: Monitor): boolean =>
     spare !== undefined &&
     !members.some(isLate) &&
     outSince !== undefined &&
@@ -64,14 +64,14 @@ function isLate(member: Member): boolean {
   return member.status?.awaitedSince !== undefined && !isOnline(member);
 }
 
-function isLeaving({ member: name, address }: Seat, members: readonly Member[]): boolean {
+function isLeaving({ member: name, address }: Monitor, members: readonly Member[]): boolean {
   const member = members.find(({ metadata }) => metadata.name === name);
   if (member === undefined || isDeleting(member.metadata)) return true;
   return (member.status?.ceph?.address ?? address) !== address;
 }
 
 /** Returns the candidates for a new monitor, starting with those in a failure domain that has no monitor yet. */
-function listSpares(seats: readonly Seat[], members: readonly Member[]): Seat[] {
+function listSpares(seats: readonly Monitor[], members: readonly Member[]): Monitor[] {
   const isSeated = ({ metadata }: Member): boolean => seats.some(({ member }) => member === metadata.name);
   const domains = new Set(members.filter(isSeated).map(({ spec }) => spec.failureDomain));
   const crowding = ({ spec }: Member): number => Number(domains.has(spec.failureDomain));
@@ -82,12 +82,12 @@ function listSpares(seats: readonly Seat[], members: readonly Member[]): Seat[] 
       // A member that still has monitor data is skipped: Ceph does not readmit a monitor whose data marks it as removed.
       const { address, monitor } = status?.ceph ?? {};
       if (address === undefined || monitor !== undefined) return [];
-      return [{ name: nameSeat(member, seats), member, address }];
+      return [{ name: nameMonitor(member, seats), member, address }];
     });
 }
 
 /** A monitor's name is part of a socket path, must have no dots, and must begin with a letter for a metadata server. */
-function nameSeat(member: string, seats: readonly Seat[]): string {
+function nameMonitor(member: string, seats: readonly Monitor[]): string {
   let name = member.replaceAll('.', '-').replace(/^\d/, 'm$&').slice(0, 24);
   while (seats.some((seat) => seat.name === name)) name += 'x';
   return name;

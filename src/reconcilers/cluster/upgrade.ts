@@ -45,7 +45,7 @@ export function planUpgrade({ spec, status }: Cluster, world: UpgradeWorld, nowM
   const plan =
     member === undefined || before.step === undefined
       ? { status: chooseNext(desired, before, world, nowMs) }
-      : carryOut(before, member.metadata.name, moves[before.step](member, desired, world), nowMs);
+      : advanceUpgrade(before, member.metadata.name, moves[before.step](member, desired, world), nowMs);
   const limit = limitMinutes[plan.status.step ?? 'Between'];
   if (plan.status.state !== 'Running' || nowMs - Date.parse(plan.status.since) < limit * minuteMs)
     return plan;
@@ -99,7 +99,7 @@ function chooseNext(
   return { ...before, member, step: 'Evacuating', since, message: `${member}: evacuating` };
 }
 
-function carryOut(
+function advanceUpgrade(
   before: ClusterStatusUpgrade,
   member: string,
   move: Move,

@@ -15,7 +15,7 @@ export interface Pending {
   readonly fingerprint?: string | undefined;
 }
 
-export interface Asked {
+export interface LinkProbe {
   readonly kind: 'asked';
   readonly fingerprint: string;
   readonly members: readonly RemoteMember[];
@@ -24,9 +24,9 @@ export interface Asked {
 }
 
 /** The result of checking a link once. An inbound link probes nothing, and is `accepted`. */
-export type Finding = Asked | Pending | { readonly kind: 'accepted'; readonly fingerprint: string };
+export type Finding = LinkProbe | Pending | { readonly kind: 'accepted'; readonly fingerprint: string };
 
-export interface LinkReport {
+export interface LinkStatusReport {
   readonly status: Status;
   /** The message for an Event. */
   readonly news?: { readonly type: 'Normal' | 'Warning'; readonly reason: string; readonly message: string };
@@ -51,7 +51,7 @@ const pendingRecheckMs = {
 const expectedReasons = new Set(['Active', 'Accepted', 'TokenIssued', 'Unconfirmed', 'Waiting']);
 const maxNamed = 5;
 
-export function describeLink(link: ClusterLink, finding: Finding, nowMs: number): LinkReport {
+export function describeLink(link: ClusterLink, finding: Finding, nowMs: number): LinkStatusReport {
   const { conditionText, recheckMs, ...facts } = evaluate(finding);
   const status: Status = {
     ...facts,

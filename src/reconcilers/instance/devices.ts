@@ -5,7 +5,7 @@ import { nicHwaddr } from '../../api/instance/device-names.ts';
 export type Devices = ReadonlyMap<string, InstanceDevice>;
 
 /** Returns an error message if two disks have the same path, because one of them would be hidden or ignored. */
-export function describePathTwice(devices: Devices): string | undefined {
+export function describeDuplicatePath(devices: Devices): string | undefined {
   const names = new Map<string, string>();
   for (const [name, { disk: { path } = {} }] of devices) {
     if (path === undefined) continue;

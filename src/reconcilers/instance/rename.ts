@@ -9,7 +9,7 @@ import type { Draft } from '../draft.ts';
 import { isDeleting } from '../finalizers.ts';
 import { blocked, settled, type Step } from '../step.ts';
 
-export interface TakeOverDeps {
+export interface RenameTargetDeps {
   /** Looks up an instance in the same namespace. */
   readonly getInstance: (name: string) => Instance | undefined;
 }
@@ -18,7 +18,7 @@ const recheckMs = 1_000;
 const maxNameLength = 253;
 
 /** Places an instance that takes over another one's disk on the member with that disk, regardless of its placement. */
-export const takeOver: Step<Draft<Instance>, TakeOverDeps> = {
+export const takeOver: Step<Draft<Instance>, RenameTargetDeps> = {
   run({ metadata, spec: { renamedFrom }, status }, { getInstance }) {
     if (renamedFrom === undefined || status.imageDigest !== undefined) return settled;
     const former = getInstance(renamedFrom);

@@ -21,7 +21,7 @@ import { describeNoRootPool } from '../../api/storage/describe-no-root-pool.ts';
 import type { Draft } from '../draft.ts';
 import { enumerate } from '../in-use.ts';
 import type { Outcome, Step } from '../step.ts';
-import { networksOf, poolsOf, reservationsOf, describePathTwice, volumesOf } from './devices.ts';
+import { networksOf, poolsOf, reservationsOf, describeDuplicatePath, volumesOf } from './devices.ts';
 import { findTakenAddress, listHeldAddresses, type AddressHolders } from './taken-address.ts';
 import { describeUnserved } from '../../api/instance/machines.ts';
 
@@ -146,7 +146,7 @@ function checkExpanded(
   if (unserved !== undefined) return blocked('NotServed', unserved);
   const denied = listDenied(expanded, hostAccess);
   if (denied.length > 0) return blocked('NotAllowed', describeDenied(denied, instance.metadata));
-  const twice = describePathTwice(devices);
+  const twice = describeDuplicatePath(devices);
   if (twice !== undefined) return blocked('PathTaken', twice);
   const root = findRootDisk(devices);
   if (root === undefined) {

@@ -8,7 +8,7 @@ import type { Draft } from '../draft.ts';
 export type GetMember = (name: string) => Member | undefined;
 
 /** Whether the instance's status still shows its last reported state although its member is offline. */
-export function looksKnown({ status }: Instance, getMember: GetMember): boolean {
+export function showsStaleState({ status }: Instance, getMember: GetMember): boolean {
   if (status?.member === undefined || status.state === 'Unknown') return false;
   return isMemberOffline(getMember(status.member));
 }

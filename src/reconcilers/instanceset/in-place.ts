@@ -25,7 +25,7 @@ import {
   type ReplicaRecord,
   type Rollout,
 } from './rollout-record.ts';
-import { timedRecheckMs, waiting, type RolloutStep, type Situation, type Write } from './rollout-step.ts';
+import { timedRecheckMs, waiting, type RolloutStep, type RolloutInput, type Write } from './rollout-step.ts';
 
 interface ReplicaStep {
   readonly replica: Instance;
@@ -44,7 +44,7 @@ const snapshotFreshMs = 300_000;
 const snapshotRetakenMs = 310_000;
 const lostRetakenMs = 15_000;
 
-export function beginRollout({ set }: Situation): Rollout {
+export function beginRollout({ set }: RolloutInput): Rollout {
   const { uid = '', resourceVersion = '' } = set.metadata;
   return {
     id: sha256Hex(`${uid} ${resourceVersion}`).slice(0, 8),
@@ -57,7 +57,7 @@ export function beginRollout({ set }: Situation): Rollout {
  * Plans the next step of an in-place rollout, and returns no rollout once it is done. Each replica is recorded in the status
  * one pass before it is changed. A new template joins the running rollout, so a rollback returns to the last complete state.
  */
-export function planInPlace(situation: Situation, stored: Rollout): RolloutStep {
+export function planInPlace(situation: RolloutInput, stored: Rollout): RolloutStep {
   const { set, plan, kept, settings } = situation;
   const records = new Map(stored.replicas?.map((record) => [record.uid, record]));
   const targets = new Map(plan.update.map(({ before, after }) => [before, after]));
@@ -111,7 +111,7 @@ export function planInPlace(situation: Situation, stored: Rollout): RolloutStep 
 }
 
 function planReplica(
-  situation: Situation,
+  situation: RolloutInput,
   rollout: Rollout,
   replica: Instance,
   record: ReplicaRecord | undefined,
@@ -131,14 +131,14 @@ function planReplica(
 }
 
 /** Records a replica created during the rollout. It has no snapshot, so a rollback only gives it the last stable spec. */
-function recordCreated({ set }: Situation, replica: Instance): ReplicaStep {
+function recordCreated({ set }: RolloutInput, replica: Instance): ReplicaStep {
   const { name, uid = '' } = replica.metadata;
   return { replica, record: { name, uid, hash: set.status?.stableHash ?? '' }, activity: `creating ${name}` };
 }
 
 /** Returns undefined once the replica can be changed. */
 function planSnapshot(
-  situation: Situation,
+  situation: RolloutInput,
   rollout: Rollout,
   replica: Instance,
   stored: ReplicaRecord,
@@ -182,7 +182,7 @@ function followSnapshot(
 }
 
 /** Follows a changed replica until the rollout ends, so that it also fails if it breaks after its turn. */
-function followChange(situation: Situation, replica: Instance, record: ReplicaRecord): ReplicaStep {
+function followChange(situation: RolloutInput, replica: Instance, record: ReplicaRecord): ReplicaStep {
   const { settings, nowMs } = situation;
   const obstacle = findObstacle(replica);
   if (obstacle === undefined) {

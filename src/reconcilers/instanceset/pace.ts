@@ -8,9 +8,9 @@ import { readyCondition, servingCondition } from '../../api/report-condition.ts'
 import { isDeleting } from '../finalizers.ts';
 import { blocked, type Outcome } from '../step.ts';
 import { isAvailable, shouldServe } from './replica-state.ts';
-import { timedRecheckMs, waiting, type Situation } from './rollout-step.ts';
+import { timedRecheckMs, waiting, type RolloutInput } from './rollout-step.ts';
 
-type Moment = Pick<Situation, 'nowMs' | 'set' | 'settings'>;
+type Moment = Pick<RolloutInput, 'nowMs' | 'set' | 'settings'>;
 
 /** Whether the replica has been available for at least `minReadySeconds`. */
 export function isProven({ set, settings, nowMs }: Moment, replica: Instance): boolean {
@@ -30,7 +30,7 @@ export function hasLasted(since: string | undefined, durationMs: number, nowMs: 
  * down goes first, because the change may fix it. One that another disruption has claimed waits, and counts as unavailable.
  */
 export function chooseNext(
-  { set, settings, plan, surgeCount }: Situation,
+  { set, settings, plan, surgeCount }: RolloutInput,
   candidates: readonly Instance[],
   busyCount: number,
 ): readonly Instance[] {

@@ -10,10 +10,10 @@ import { isRestartDue } from './plan-replicas.ts';
 import { planRestarts } from './restart.ts';
 import { planRollback } from './roll-back.ts';
 import { trackDeadline, type Rollout } from './rollout-record.ts';
-import { waiting, type RolloutStep, type Situation, type Write } from './rollout-step.ts';
+import { waiting, type RolloutStep, type RolloutInput, type Write } from './rollout-step.ts';
 
 /** The next step towards the end state in `situation.plan`, apart from scaling. */
-export function planRollout(situation: Situation): RolloutStep {
+export function planRollout(situation: RolloutInput): RolloutStep {
   const { set, settings } = situation;
   const { rollout } = set.status ?? {};
   if (rollout?.phase === 'RollingBack') return planRollback(situation, rollout);
@@ -27,7 +27,7 @@ export function planRollout(situation: Situation): RolloutStep {
 }
 
 /** Plans a pass while no in-place rollout is in progress. `rollout` is the last one, if it is still stored. */
-function planIdle(situation: Situation, rollout: Rollout | undefined): RolloutStep {
+function planIdle(situation: RolloutInput, rollout: Rollout | undefined): RolloutStep {
   const { set, plan } = situation;
   const cleanup = listOwnSnapshots(situation).map((object): Write => ({ verb: 'delete', object }));
   if (rollout?.phase === 'RollbackFailed' && cleanup.length > 0)
@@ -44,7 +44,7 @@ function planIdle(situation: Situation, rollout: Rollout | undefined): RolloutSt
   return { ...step, outcome: isRestarting ? outcome : describeFailure(situation, rollout), rollout };
 }
 
-function planInterruptions(situation: Situation): RolloutStep {
+function planInterruptions(situation: RolloutInput): RolloutStep {
   const { set, plan, kept } = situation;
   const outdated = new Set(plan.replace.map(({ before }) => before));
   const busy = kept.filter((one) => !outdated.has(one) && !isProven(situation, one));
@@ -70,7 +70,7 @@ function planInterruptions(situation: Situation): RolloutStep {
   };
 }
 
-function listOwnSnapshots({ set, kept, listSnapshots }: Situation): readonly Snapshot[] {
+function listOwnSnapshots({ set, kept, listSnapshots }: RolloutInput): readonly Snapshot[] {
   return kept
     .flatMap(({ metadata }) => listSnapshots(metadata.name))
     .filter(
@@ -85,11 +85,11 @@ function release(before: Snapshot): Write {
   return { verb: 'update', before, object: { ...before, metadata: { ...before.metadata, labels } } };
 }
 
-function describePaused({ set }: Situation): Outcome {
+function describePaused({ set }: RolloutInput): Outcome {
   return blocked('Paused', `the rollout is paused; run "muster rollout resume ${set.metadata.name}"`);
 }
 
-function describeFailure({ set }: Situation, { id, phase, message = '' }: Rollout): Outcome {
+function describeFailure({ set }: RolloutInput, { id, phase, message = '' }: Rollout): Outcome {
   const { name } = set.metadata;
   const advice = `change the template, or run "muster rollout undo ${name}" or "muster rollout retry ${name}"`;
   return phase === 'RolledBack'

@@ -25,7 +25,13 @@ import { isSurge, planReplicas } from './plan-replicas.ts';
 import { planRollout } from './plan-rollout.ts';
 import { isAvailable, isServing } from './replica-state.ts';
 import { markChanged } from './rollout-record.ts';
-import { waiting, type RolloutStep, type Situation, type Surroundings, type Write } from './rollout-step.ts';
+import {
+  waiting,
+  type RolloutStep,
+  type RolloutInput,
+  type NamespaceObjects,
+  type Write,
+} from './rollout-step.ts';
 
 export interface SetStep {
   readonly status: InstanceSetStatus;
@@ -38,7 +44,7 @@ const changeCauseAnnotation = 'kubernetes.io/change-cause';
 const maxBytes = 256 * 1024;
 
 /** Decides one pass of the controller: which parts of `planReplicas` are due now. */
-export function planStep(set: InstanceSet, surroundings: Surroundings, nowMs: number): SetStep {
+export function planStep(set: InstanceSet, surroundings: NamespaceObjects, nowMs: number): SetStep {
   const owned = surroundings.listOwned();
   const plan = planReplicas(set, owned);
   const hash = hashTemplate(set);
@@ -55,7 +61,7 @@ export function planStep(set: InstanceSet, surroundings: Surroundings, nowMs: nu
       (isUpdated(one) ? isShort || plan.surge.length > 0 : isShort && isAvailable(set, one)),
   );
   const surgeCount = surge.filter((one) => isProven(moment, one)).length;
-  const situation: Situation = { ...surroundings, ...moment, plan, kept, surgeCount };
+  const situation: RolloutInput = { ...surroundings, ...moment, plan, kept, surgeCount };
   const step = planRollout(situation);
   const scaling = planScaling(situation, step, owned, surge);
   const isComplete = step.rollout === undefined && set.spec.paused !== true && kept.every(isUpdated);
@@ -81,7 +87,7 @@ export function planStep(set: InstanceSet, surroundings: Surroundings, nowMs: nu
 }
 
 /** Creates the volumes that existing replicas lack, as after the set was recreated with a different volume claim. */
-function planMissingVolumes({ set, kept, hasVolume }: Situation): readonly Write[] {
+function planMissingVolumes({ set, kept, hasVolume }: RolloutInput): readonly Write[] {
   return kept
     .flatMap(({ metadata }) => buildVolumes(set, metadata.name))
     .filter(({ metadata }) => !hasVolume(metadata.name))
@@ -89,7 +95,7 @@ function planMissingVolumes({ set, kept, hasVolume }: Situation): readonly Write
 }
 
 /** Replaces the replicas that never got a member, because they came from this template while it had a former name. */
-function planMisnamed({ set, kept }: Situation): readonly Write[] {
+function planMisnamed({ set, kept }: RolloutInput): readonly Write[] {
   if (set.metadata.annotations?.[sameTemplateAnnotation] === undefined) return [];
   const listTargets = (one: Instance) => findReferences(one, isDependency).map(({ targets }) => targets);
   return kept
@@ -104,7 +110,7 @@ function planMisnamed({ set, kept }: Situation): readonly Write[] {
 }
 
 function planScaling(
-  { set, plan, hasInstance, hasVolume }: Situation,
+  { set, plan, hasInstance, hasVolume }: RolloutInput,
   step: RolloutStep,
   owned: readonly Instance[],
   surge: readonly Instance[],

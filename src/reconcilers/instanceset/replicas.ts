@@ -6,9 +6,9 @@ import { readyCondition } from '../../api/report-condition.ts';
 import type { Draft } from '../draft.ts';
 import type { Step } from '../step.ts';
 import { planStep, type SetStep } from './plan-step.ts';
-import { waiting, type Surroundings, type Write } from './rollout-step.ts';
+import { waiting, type NamespaceObjects, type Write } from './rollout-step.ts';
 
-export interface ReplicasDeps extends Surroundings {
+export interface ReplicasDeps extends NamespaceObjects {
   readonly nowMs: () => number;
   /** The instances that have the set's label and no owning set. */
   readonly listOrphans: () => readonly Instance[];

@@ -9,7 +9,7 @@ import { blocked, settled } from '../step.ts';
 import { chooseNext, isProven, listNames, waitFor, listClaimed } from './pace.ts';
 import { isRestartDue } from './plan-replicas.ts';
 import { shouldServe, needsRestart, withAnnotations } from './replica-state.ts';
-import { waiting, type RolloutStep, type Situation, type Write } from './rollout-step.ts';
+import { waiting, type RolloutStep, type RolloutInput, type Write } from './rollout-step.ts';
 
 /** A failed restart is retried when its Operation expires. */
 const ttlSecondsAfterFinished = 600;
@@ -18,7 +18,7 @@ const ttlSecondsAfterFinished = 600;
  * Builds the Operation that restarts a replica. Its name derives from the cause, so a new leader does not restart the
  * replica again.
  */
-function buildRestart({ set }: Situation, { metadata }: Instance, cause: string): Operation {
+function buildRestart({ set }: RolloutInput, { metadata }: Instance, cause: string): Operation {
   const { name, namespace = '', uid = '' } = metadata;
   return {
     apiVersion: operations.apiVersion,
@@ -33,7 +33,7 @@ function buildRestart({ set }: Situation, { metadata }: Instance, cause: string)
 }
 
 /** Restarts a replica whose member reports that a spec change needs a restart. */
-export function planNeededRestart(situation: Situation, replica: Instance): Write | undefined {
+export function planNeededRestart(situation: RolloutInput, replica: Instance): Write | undefined {
   if (!needsRestart(replica) || findUnresolved(replica) !== undefined) return undefined;
   const object = buildRestart(
     situation,
@@ -44,7 +44,7 @@ export function planNeededRestart(situation: Situation, replica: Instance): Writ
 }
 
 /** Carries out `spec.restartedAt`. With nothing to restart, it waits until every replica is available. */
-export function planRestarts(situation: Situation): RolloutStep {
+export function planRestarts(situation: RolloutInput): RolloutStep {
   const { set, plan, kept, getOperation } = situation;
   const { restartedAt = '' } = set.spec;
   const build = (replica: Instance): Operation => buildRestart(situation, replica, restartedAt);

@@ -21,7 +21,7 @@ import {
   type ReplicaRecord,
   type Rollout,
 } from './rollout-record.ts';
-import { timedRecheckMs, waiting, type RolloutStep, type Situation, type Write } from './rollout-step.ts';
+import { timedRecheckMs, waiting, type RolloutStep, type RolloutInput, type Write } from './rollout-step.ts';
 
 interface Recorded {
   readonly replica: Instance;
@@ -42,7 +42,7 @@ const longestMessage = 2_000;
  * Plans the rollback of an in-place rollout. A single write reverts a replica's spec and sets `spec.restore`, so a
  * crash cannot separate the two. Replicas that are down are reverted at once, and the others within `maxUnavailable`.
  */
-export function planRollback(situation: Situation, rollout: Rollout): RolloutStep {
+export function planRollback(situation: RolloutInput, rollout: Rollout): RolloutStep {
   const { kept, settings } = situation;
   const records = new Map(rollout.replicas?.map((record) => [record.uid, record]));
   const recorded = kept.flatMap((replica): Recorded | [] => {
@@ -88,7 +88,7 @@ export function planRollback(situation: Situation, rollout: Rollout): RolloutSte
   };
 }
 
-function planRevert(situation: Situation, rollout: Rollout, { replica, record }: Recorded): ReplicaStep {
+function planRevert(situation: RolloutInput, rollout: Rollout, { replica, record }: Recorded): ReplicaStep {
   const claim = findOtherClaim(replica);
   if (claim !== undefined) {
     const activity = `${record.name}: ${describeClaim(claim)}`;
@@ -127,7 +127,7 @@ function markRestoring(rollout: Rollout): Rollout {
   return { ...rollout, id: `${rollout.id}-restoring` };
 }
 
-function buildRestore({ set }: Situation, { id }: Rollout, { name, diskID }: ReplicaRecord): Operation {
+function buildRestore({ set }: RolloutInput, { id }: Rollout, { name, diskID }: ReplicaRecord): Operation {
   const of = { kind: 'Instance', name } as const;
   const snapshot = nameCapture({ purpose: 'rollout', id }, of);
   return {
@@ -142,7 +142,7 @@ function buildRestore({ set }: Situation, { id }: Rollout, { name, diskID }: Rep
   };
 }
 
-function followRevert(situation: Situation, rollout: Rollout, { replica, record }: Recorded): ReplicaStep {
+function followRevert(situation: RolloutInput, rollout: Rollout, { replica, record }: Recorded): ReplicaStep {
   const wait = (activity: string, isTimed: boolean, write?: Write): ReplicaStep => ({
     replica,
     activity,

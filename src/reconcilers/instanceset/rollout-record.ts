@@ -19,7 +19,7 @@ import { withoutHistory } from '../../api/instance/without-history.ts';
 import { readDiskID } from '../../api/storage/disk-requests.ts';
 import { hasLasted } from './pace.ts';
 import { isServing, withAnnotations } from './replica-state.ts';
-import type { Situation } from './rollout-step.ts';
+import type { RolloutInput } from './rollout-step.ts';
 
 export type Rollout = InstanceSetStatusRollout;
 export type ReplicaRecord = InstanceSetStatusRolloutReplica;
@@ -106,7 +106,7 @@ function readTemplateSpec(set: InstanceSet, hash: string, name: string): Instanc
   return former === undefined ? {} : withoutHistory(buildReplica(former, name).spec);
 }
 
-export function buildSnapshot({ set, nowMs }: Situation, { id }: Rollout, name: string): Snapshot {
+export function buildSnapshot({ set, nowMs }: RolloutInput, { id }: Rollout, name: string): Snapshot {
   const { name: owner, namespace = '' } = set.metadata;
   const spec = {
     description: `Before a rollout of InstanceSet ${owner}`,
@@ -116,7 +116,7 @@ export function buildSnapshot({ set, nowMs }: Situation, { id }: Rollout, name: 
 }
 
 export function findSnapshot(
-  { set, listSnapshots }: Situation,
+  { set, listSnapshots }: RolloutInput,
   rollout: Rollout,
   instance: string,
 ): Snapshot | undefined {
@@ -129,7 +129,7 @@ export function findSnapshot(
 
 /** Starts the replica's progress deadline, keeps it running, or cancels it. */
 export function trackDeadline(
-  { coldStartedMs = 0, nowMs }: Situation,
+  { coldStartedMs = 0, nowMs }: RolloutInput,
   record: ReplicaRecord,
   isRunning: boolean,
 ): ReplicaRecord {
@@ -139,7 +139,7 @@ export function trackDeadline(
   return isRunning ? { ...rest, unreadySince: formatTimestamp(sinceMs) } : rest;
 }
 
-export function isOverdue({ settings, nowMs }: Situation, { unreadySince }: ReplicaRecord): boolean {
+export function isOverdue({ settings, nowMs }: RolloutInput, { unreadySince }: ReplicaRecord): boolean {
   return hasLasted(unreadySince, settings.deadlineMs, nowMs);
 }
 

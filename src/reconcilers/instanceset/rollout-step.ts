@@ -16,7 +16,7 @@ export type Write =
   | { readonly verb: 'update'; readonly before: Written; readonly object: Written };
 
 /** The cached objects in the set's namespace. */
-export interface Surroundings {
+export interface NamespaceObjects {
   /** When the cluster started after all hosts were off, if this leader has seen that. */
   readonly coldStartedMs?: number | undefined;
   readonly listOwned: () => readonly Instance[];
@@ -26,7 +26,7 @@ export interface Surroundings {
   readonly getOperation: (name: string) => Operation | undefined;
 }
 
-export interface Situation extends Surroundings {
+export interface RolloutInput extends NamespaceObjects {
   readonly set: InstanceSet;
   readonly settings: RolloutSettings;
   readonly plan: ReplicasPlan;

@@ -6,7 +6,7 @@ import { describeMove, isHandedOver, type Move } from '../../api/placement/move.
 import { isOnline } from '../member/availability.ts';
 import type { Place } from '../placement/place.ts';
 import { findTie } from './find-tie.ts';
-import type { Entry, MaintenanceDeps, Turn } from './plan.ts';
+import type { Entry, MaintenanceDeps, EarlierDecisions } from './plan.ts';
 
 type Hold = NonNullable<InstanceStatusEvacuation['hold']>;
 
@@ -23,7 +23,7 @@ export function planLeave(
   instance: Instance,
   member: Member,
   deps: MaintenanceDeps,
-  { planned, isFull }: Turn,
+  { planned, isFull }: EarlierDecisions,
 ): Entry {
   const { name } = member.metadata;
   const mode = member.spec.evacuation?.mode ?? deps.modeOf(instance);
@@ -53,7 +53,7 @@ export function planLeave(
  */
 function findRefuge(
   instance: Instance,
-  planned: Turn['planned'],
+  planned: EarlierDecisions['planned'],
   { findPlace, listMembers }: MaintenanceDeps,
 ): Place {
   const desired = { reason: 'evacuation', planned } as const;

@@ -12,7 +12,7 @@ import { isDeleting } from '../finalizers.ts';
 import { findMovingPeer } from './find-moving-peer.ts';
 import { isStopMode } from './find-tie.ts';
 import { followMove, mustKeepOff, planLeave } from './leave.ts';
-import { Round, type Entry, type MaintenanceDeps, type Turn } from './plan.ts';
+import { Round, type Entry, type MaintenanceDeps, type EarlierDecisions } from './plan.ts';
 import { planReturn } from './return.ts';
 import { planStranded } from './stranded.ts';
 
@@ -87,7 +87,7 @@ function planInstance(
   instance: Instance,
   member: Member,
   deps: MaintenanceDeps,
-  turn: Turn,
+  turn: EarlierDecisions,
 ): Entry | undefined {
   // Skip an instance that is already planned: its home may be restored while its current member is evacuated.
   if (turn.planned.has(keyOf(instance)) || !isConcerned(instance, member)) return undefined;

@@ -46,7 +46,7 @@ export interface Entry extends Omit<MemberStatusEvacuationInstance, 'name'> {
 }
 
 /** The decisions that the pass has made for earlier instances. */
-export interface Turn {
+export interface EarlierDecisions {
   readonly planned: ReadonlyMap<string, string>;
   /** No more moves can start now, so placement can be skipped. */
   readonly isFull: boolean;

@@ -8,14 +8,14 @@ import { isRequested } from '../instance/desired-member.ts';
 import { isOnline, unavailability } from '../member/availability.ts';
 import { isStopMode } from './find-tie.ts';
 import { beginMove, findGiveUpReason, mustKeepOff, waitForTurn } from './leave.ts';
-import type { Entry, MaintenanceDeps, Turn } from './plan.ts';
+import type { Entry, MaintenanceDeps, EarlierDecisions } from './plan.ts';
 
 /** Plans the return of an evacuated instance to its restored member. */
 export function planReturn(
   instance: Instance,
   home: Member,
   deps: MaintenanceDeps,
-  { planned, isFull }: Turn,
+  { planned, isFull }: EarlierDecisions,
 ): Entry {
   const { name } = home.metadata;
   const stay = (message: string): Entry => ({ instance, action: 'Stay', stage: 'done', message });

@@ -22,13 +22,16 @@ export const evacuationProgress: Step<Draft<Member>, EvacuationDeps> = {
   },
 };
 
-interface Standing {
+interface EvacuationProgress {
   readonly state: 'Evacuated' | 'Evacuating' | 'Restoring';
   readonly message: string;
 }
 
 /** Returns the maintenance state, or undefined if there is none. `Evacuated` guarantees that the host can be switched off. */
-export function describeMaintenance(member: Draft<Member>, isReachable: boolean): Standing | undefined {
+export function describeMaintenance(
+  member: Draft<Member>,
+  isReachable: boolean,
+): EvacuationProgress | undefined {
   const { spec, status } = member;
   const isBusy = status.evacuation !== undefined;
   const leaving = { state: 'Evacuating', message: 'Its instances are leaving' } as const;

@@ -3,20 +3,20 @@ import type { Member } from '../../api/generated/member.ts';
 import { compareText } from '../../base/compare-text.ts';
 import { isOnline, unavailability } from '../member/availability.ts';
 
-export type Seat = ClusterStatusOvnDatabase;
+export type OvnDatabaseMember = ClusterStatusOvnDatabase;
 
 export interface DatabaseMemberFacts {
-  readonly seats: readonly Seat[];
+  readonly seats: readonly OvnDatabaseMember[];
   readonly members: readonly Member[];
   /** Whether a server has been disconnected from the databases for too long. */
-  readonly isLost: (seat: Seat) => boolean;
+  readonly isLost: (seat: OvnDatabaseMember) => boolean;
   /** Whether the northbound database has responded recently. Its servers outlive musterd and its reports. */
   readonly isAnswering: boolean;
   readonly now: string;
 }
 
 export interface DatabaseMemberPlan {
-  readonly seats: readonly Seat[];
+  readonly seats: readonly OvnDatabaseMember[];
   readonly retired: readonly string[];
   /** Whether the databases must be created from scratch, after which all rows are written again. */
   readonly isFounding: boolean;
@@ -24,11 +24,11 @@ export interface DatabaseMemberPlan {
 
 const maxSeats = 3;
 
-export function findHolder(seat: Seat, members: readonly Member[]): Member | undefined {
+export function findHolder(seat: OvnDatabaseMember, members: readonly Member[]): Member | undefined {
   return members.find(({ status }) => status?.ovn?.databaseAddress === seat.address);
 }
 
-export function isConnected(seat: Seat, members: readonly Member[]): boolean {
+export function isConnected(seat: OvnDatabaseMember, members: readonly Member[]): boolean {
   const holder = findHolder(seat, members);
   return holder !== undefined && isOnline(holder) && holder.status?.ovn?.database?.since === seat.since;
 }
@@ -43,7 +43,7 @@ export function planDatabaseMembers({
 }: DatabaseMemberFacts): DatabaseMemberPlan {
   const able = members
     .filter((member) => unavailability(member) === undefined)
-    .flatMap((member) => toSeat(member, now));
+    .flatMap((member) => toDatabaseMember(member, now));
   const connected = seats.filter((seat) => isConnected(seat, members));
   if (connected.length === 0) {
     const isOver = seats.every((seat) => findHolder(seat, members) === undefined || isLost(seat));
@@ -60,7 +60,7 @@ export function planDatabaseMembers({
   const servers = new Set(
     connected.flatMap((seat) => findHolder(seat, members)?.status?.ovn?.database?.servers ?? []),
   );
-  const planOf = (next: readonly Seat[]): DatabaseMemberPlan => ({
+  const planOf = (next: readonly OvnDatabaseMember[]): DatabaseMemberPlan => ({
     seats: next,
     retired: [...servers].filter((address) => next.every((seat) => seat.address !== address)).toSorted(),
     isFounding: false,
@@ -81,7 +81,7 @@ export function planDatabaseMembers({
   return planOf(mayGrow && next !== undefined ? [...present, next] : present);
 }
 
-function toSeat({ metadata, status }: Member, since: string): readonly Seat[] {
+function toDatabaseMember({ metadata, status }: Member, since: string): readonly OvnDatabaseMember[] {
   const { databaseAddress: address, certificate } = status?.ovn ?? {};
   return address === undefined || certificate === undefined
     ? []
@@ -89,7 +89,10 @@ function toSeat({ metadata, status }: Member, since: string): readonly Seat[] {
 }
 
 /** Prefers the voters of the cluster's own database, which are already spread over the failure domains. */
-function byPreference(seats: readonly Seat[], members: readonly Member[]): readonly Seat[] {
+function byPreference(
+  seats: readonly OvnDatabaseMember[],
+  members: readonly Member[],
+): readonly OvnDatabaseMember[] {
   const voters = new Set(
     members.filter(({ status }) => status?.databaseRole === 'voter').map(({ metadata }) => metadata.name),
   );

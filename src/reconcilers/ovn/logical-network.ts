@@ -3,7 +3,7 @@ import type { CompiledPolicy } from '../../api/policy/compiled-policy.ts';
 import type { CompiledForward } from '../../api/policy/forwards.ts';
 import { canonicalSubnet, hostOfCidr } from '../../base/net/subnets.ts';
 import { present } from './rows.ts';
-import type { Way } from './uplinks.ts';
+import type { UplinkRoute } from './uplinks.ts';
 
 /** A NIC with allocated addresses. */
 export interface LogicalPort {
@@ -26,7 +26,7 @@ export interface Segment {
 
 /** The inputs from which one network's rows are rendered. */
 export interface LogicalNetwork extends Segment {
-  readonly way?: Way | undefined;
+  readonly way?: UplinkRoute | undefined;
   readonly peers: readonly Segment[];
   /** The name prefix of the address sets of the networks that this network must not reach. */
   readonly barredSet: string;

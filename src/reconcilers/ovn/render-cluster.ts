@@ -11,7 +11,7 @@ import { gatewaysOf, type LogicalNetwork, type LogicalPort, type Segment } from 
 import { renderRouter, renderRouterLink } from './router.ts';
 import { hashOf, present, row, type Row } from './rows.ts';
 import { renderNames, renderPorts } from './switch-ports.ts';
-import { planWays, routerHwaddr, type WayVerdict } from './uplinks.ts';
+import { planUplinkRoutes, routerHwaddr, type WayVerdict } from './uplinks.ts';
 
 export interface OvnWorld {
   readonly clusterId: string;
@@ -46,7 +46,7 @@ interface RenderedNetwork {
 /** Returns all rows that the northbound database must hold for this cluster. */
 export function renderCluster(world: OvnWorld): RenderedCluster {
   const { networks, members } = world;
-  const ways = planWays(networks, members, world.listenAddresses);
+  const ways = planUplinkRoutes(networks, members, world.listenAddresses);
   const portsOn = Map.groupBy(
     world.ports.toSorted((a, b) => compareText(a.metadata.name, b.metadata.name)),
     ({ spec }) => spec.network,

@@ -10,7 +10,7 @@ import {
   type Segment,
 } from './logical-network.ts';
 import { families, familyOf, matchAny, pairs, present, row, type Row } from './rows.ts';
-import { routerHwaddr, type Way } from './uplinks.ts';
+import { routerHwaddr, type UplinkRoute } from './uplinks.ts';
 
 interface RouterParts {
   readonly ports?: readonly Row[];
@@ -85,7 +85,7 @@ function renderInside(logical: LogicalNetwork): RouterParts {
   return { ports: [port], routes };
 }
 
-function renderOutside(logical: LogicalNetwork, { uplink, vlan, legs, gateways }: Way): RouterParts {
+function renderOutside(logical: LogicalNetwork, { uplink, vlan, legs, gateways }: UplinkRoute): RouterParts {
   const { network } = logical;
   const settings = networkSettings(network);
   const name = portNameOf(network, 'outside');
@@ -145,7 +145,11 @@ function renderOutside(logical: LogicalNetwork, { uplink, vlan, legs, gateways }
 }
 
 /** Drops uplink traffic with a spoofed internal source, and traffic with other cluster networks if either side is private. */
-function renderBorder(logical: LogicalNetwork, legs: Way['legs'], closed: readonly string[]): readonly Row[] {
+function renderBorder(
+  logical: LogicalNetwork,
+  legs: UplinkRoute['legs'],
+  closed: readonly string[],
+): readonly Row[] {
   const outside = `"${portNameOf(logical.network, 'outside')}"`;
   const isIncoming = `inport == ${outside}`;
   const insiders = [logical, ...logical.peers].flatMap(subnetsOf);

@@ -10,7 +10,7 @@ import { hostOfCidr } from '../../base/net/subnets.ts';
 import { hashOf, present } from './rows.ts';
 
 /** A network's route to its uplink. */
-export interface Way {
+export interface UplinkRoute {
   readonly uplink: string;
   readonly vlan?: number | undefined;
   /** The addresses of the router and its next hop, with the uplink's prefix length. */
@@ -20,7 +20,7 @@ export interface Way {
   readonly gateways: readonly { readonly member: string; readonly chassis: string }[];
 }
 
-export type WayVerdict = Way | { readonly problem: string };
+export type WayVerdict = UplinkRoute | { readonly problem: string };
 
 // The number of gateways is limited because each chassis monitors every gateway of its networks.
 const maxGateways = 5;
@@ -31,7 +31,7 @@ export function routerHwaddr(network: Network): string {
 }
 
 /** Plans the route of each network that has an uplink. A router keeps its address; if two have the same, the older one does. */
-export function planWays(
+export function planUplinkRoutes(
   networks: readonly Network[],
   members: readonly Member[],
   reserved: Iterable<string> = [],
@@ -48,20 +48,20 @@ export function planWays(
     const way =
       uplink === undefined
         ? 'does not exist'
-        : (findUnfitness(uplink) ?? planWay(network, uplink, members, taken));
+        : (findUplinkProblem(uplink) ?? planUplinkRoute(network, uplink, members, taken));
     ways.set(network.metadata.name, typeof way === 'string' ? { problem: `its uplink ${name} ${way}` } : way);
   }
   return ways;
 }
 
-export function describeWay({ uplink, legs, gateways }: Way): NetworkStatusOvn {
+export function describeUplinkRoute({ uplink, legs, gateways }: UplinkRoute): NetworkStatusOvn {
   const [ipv4Address, ipv6Address] = [false, true].map((isIpv6) =>
     legs.map(({ own }) => hostOfCidr(own)).find((one) => one.includes(':') === isIpv6),
   );
   return { uplink, ipv4Address, ipv6Address, gateways: gateways.map(({ member }) => member) };
 }
 
-function findUnfitness(uplink: Network): string | undefined {
+function findUplinkProblem(uplink: Network): string | undefined {
   // A bridge that spans members cannot be an uplink: its gateway has a different MAC address on each member, which an OVN
   // router would not learn after a failover.
   if (isJoinedBridge(uplink)) return 'spans the members; use a bridge in the mode standard';
@@ -70,12 +70,12 @@ function findUnfitness(uplink: Network): string | undefined {
     : undefined;
 }
 
-function planWay(
+function planUplinkRoute(
   network: Network,
   uplink: Network,
   members: readonly Member[],
   taken: Set<string>,
-): Way | string {
+): UplinkRoute | string {
   const { name } = uplink.metadata;
   const {
     ovnRanges = [],
@@ -108,7 +108,11 @@ function planWay(
 }
 
 /** Orders the gateways differently for each network, to spread the load. Liveness is left to OVN, which detects it faster. */
-function chooseGateways({ metadata }: Network, uplink: string, members: readonly Member[]): Way['gateways'] {
+function chooseGateways(
+  { metadata }: Network,
+  uplink: string,
+  members: readonly Member[],
+): UplinkRoute['gateways'] {
   const marked = members.filter(({ spec }) => spec.roles?.includes('ovn-chassis') === true);
   return (marked.length > 0 ? marked : members)
     .filter(

@@ -49,7 +49,7 @@ export type Place = (
 export type FindPlace = (instance: Instance, desired: PlacementRequest) => Place;
 
 /** The facts about the cluster and one instance that placement uses. */
-export interface Situation {
+export interface PlacementInput {
   readonly ledger: Ledger;
   readonly settings: ClusterPlacement;
   readonly program: Program;
@@ -78,7 +78,7 @@ const acceleration: Score = {
 
 const remedy = 'see "muster stray list"';
 
-export function place(instance: Instance, desired: PlacementRequest, situation: Situation): Place {
+export function place(instance: Instance, desired: PlacementRequest, situation: PlacementInput): Place {
   const named = desired.member ?? (desired.reason === 'new' ? instance.spec.placement?.member : undefined);
   const barrier =
     desired.reason === 'new' || desired.reason === 'healing'
@@ -101,7 +101,7 @@ export function place(instance: Instance, desired: PlacementRequest, situation: 
 function refusePoolChange(
   instance: Instance,
   { member, reason }: PlacementRequest,
-  { demand, isPoolShared }: Situation,
+  { demand, isPoolShared }: PlacementInput,
 ): string | undefined {
   if (findPoolChange(instance, demand.pool, isPoolShared) === undefined) return undefined;
   if (reason === 'rebalance') return `its root disk would have to be copied into pool ${demand.pool}`;
@@ -115,7 +115,7 @@ function checkNamed(
   instance: Instance,
   desired: PlacementRequest,
   member: string,
-  situation: Situation,
+  situation: PlacementInput,
 ): Place {
   const { ledger, need, partsOf } = situation;
   const host = ledger.getHost(member);
@@ -135,7 +135,7 @@ function checkNamed(
 }
 
 /** Applies all filters, then the scores in order: a later score only breaks the ties of the earlier ones. */
-function choose(instance: Instance, desired: PlacementRequest, situation: Situation): Place {
+function choose(instance: Instance, desired: PlacementRequest, situation: PlacementInput): Place {
   const { ledger, need, demand, group } = situation;
   const groupName = instance.spec.placement?.placementGroup;
   if (groupName !== undefined && group === undefined) {
@@ -201,7 +201,7 @@ function keepPreferences({ status }: Instance, rules: readonly Rules[], ledger: 
 function listDiskFilters(
   instance: Instance,
   desired: PlacementRequest,
-  situation: Situation,
+  situation: PlacementInput,
 ): readonly Filter[] {
   const isMove = desired.reason !== 'new' && desired.reason !== 'healing';
   return [
@@ -213,7 +213,7 @@ function listDiskFilters(
 function listCapacityFilters(
   { status }: Instance,
   { reason }: PlacementRequest,
-  situation: Situation,
+  situation: PlacementInput,
 ): readonly Filter[] {
   const { isPoolShared, ledger, attachedVolumes, settings, partsOf } = situation;
   const isStaying =

@@ -8,7 +8,7 @@ import { genevePort, ovnDatabases } from '../../api/network/ovn.ts';
 import {
   acceptedCondition,
   clusterAddressReason,
-  hasPortTwice,
+  hasDuplicatePort,
   isGranted,
   listForwardedPorts,
   overlap,
@@ -60,7 +60,7 @@ export function findRefusal(forward: NetworkForward, deps: AcceptanceDeps): Outc
     const remedy = 'an administrator can add it to spec.grants[].listenAddresses of the Network';
     return refuse('NotAllowed', `network ${name} does not grant it the address ${listenAddress}; ${remedy}`);
   }
-  if (hasPortTwice(forward)) return refuse('PortTwice', 'two of its ports overlap');
+  if (hasDuplicatePort(forward)) return refuse('PortTwice', 'two of its ports overlap');
   const holder = findHolder(forward, network, deps);
   return holder === undefined ? undefined : refuse('AddressTaken', `${listenAddress} ${holder}`);
 }

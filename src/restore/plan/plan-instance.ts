@@ -30,7 +30,7 @@ import {
   type Adapted,
   type GetProfile,
 } from './adapt-spec.ts';
-import { carryDiskMetadata } from './carry-metadata.ts';
+import { buildRestoredDiskMetadata } from './restored-metadata.ts';
 import type { VolumePlanner } from './plan-volumes.ts';
 import { findItem, type Facts, type PlannedDisk } from './restore-plan.ts';
 import { dropMissing, indexTargets, listRequired } from './restore-references.ts';
@@ -276,7 +276,7 @@ function checkReferences(
 
 function buildMetadata(facts: Facts, original: Instance, name: string, cloudInit: object): ObjectMeta {
   const { request, namespace } = facts;
-  const { labels: carried = {}, annotations } = carryDiskMetadata(facts, original, name);
+  const { labels: carried = {}, annotations } = buildRestoredDiskMetadata(facts, original, name);
   // It gets this label last, because its set would adopt it at once.
   const { [instanceSetLabel]: _set, ...labels } = carried;
   // With a new instance ID, cloud-init would run again and replace the SSH host keys.

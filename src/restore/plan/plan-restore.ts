@@ -18,7 +18,7 @@ import { defaultProfile, systemNamespace } from '../../api/names.ts';
 import { exportedAnnotation } from '../../api/storage/snapshot-content.ts';
 import { findObject, kindsAfterDisks, kindsBeforeDisks, selectKind } from '../kinds.ts';
 import { describeOf, type Item } from '../sources/read-contents.ts';
-import { carryMetadata, carryObject } from './carry-metadata.ts';
+import { selectRestoredMetadata, buildRestoredObject } from './restored-metadata.ts';
 import { planInstance } from './plan-instance.ts';
 import { VolumePlanner } from './plan-volumes.ts';
 import {
@@ -167,7 +167,7 @@ function selectMissing(
     selectKind(contents.objects, resource)
       .filter(({ metadata }) => metadata.ownerReferences === undefined)
       .filter((one) => (one as Secret).type !== 'kubernetes.io/service-account-token') // only a Secret has a type
-      .map((one) => carryObject(one, namespace))
+      .map((one) => buildRestoredObject(one, namespace))
       .filter(({ metadata }) => findObject(present, resource, metadata.name) === undefined),
   );
 }
@@ -248,7 +248,7 @@ function planImage({ namespace, request }: Facts, original: Image, item: Item): 
   const spec = { source: { file: metadata.name }, digest: item.digest, type, description };
   const isDownloaded = (source.remote ?? source.url) !== undefined && request.isolated !== true;
   return {
-    object: { apiVersion, kind, metadata: carryMetadata(metadata, metadata.name, namespace), spec },
+    object: { apiVersion, kind, metadata: selectRestoredMetadata(metadata, metadata.name, namespace), spec },
     item,
     specAfterwards: {
       cached,

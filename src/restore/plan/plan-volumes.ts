@@ -11,7 +11,7 @@ import { restrictionName } from '../../api/names.ts';
 import { nameInPool } from '../../api/storage/name-in-pool.ts';
 import { findObject, selectKind } from '../kinds.ts';
 import { listVolumeNames } from './adapt-spec.ts';
-import { carryDiskMetadata } from './carry-metadata.ts';
+import { buildRestoredDiskMetadata } from './restored-metadata.ts';
 import { findItem, isOnline, listFreeBytes, type Facts, type PlannedDisk } from './restore-plan.ts';
 
 /** Decides, once for each volume of the backup, whether it is created, copied, overwritten or left alone. */
@@ -151,7 +151,7 @@ export class VolumePlanner {
       }),
       ...(isolated && { snapshots: undefined }),
     };
-    const metadata = carryDiskMetadata(facts, original, name);
+    const metadata = buildRestoredDiskMetadata(facts, original, name);
     const object = { apiVersion: original.apiVersion, kind: original.kind, metadata, spec };
     this.planned.push({ object, original, item, existing, pool, member });
   }

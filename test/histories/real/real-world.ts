@@ -13,7 +13,7 @@ import type { TestRepository } from '../../support/servers/git-server.ts';
 import { observed, Observer } from '../record/observer.ts';
 import { members, type CommandResult, type Guest, type Mount, type World } from '../world.ts';
 import * as containers from './containers.ts';
-import { findDamage } from './find-harm.ts';
+import { findDamage } from './find-violations.ts';
 import { Hosts } from './hosts.ts';
 import { KindFollower } from './kind-follower.ts';
 import { setPoolsFull } from './pool-disks.ts';

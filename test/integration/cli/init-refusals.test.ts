@@ -7,7 +7,7 @@ import path from 'node:path';
 import { encodeJoinToken } from '../../../src/api/formats/join-token.ts';
 import { initHost, planHeldMember } from '../../../src/cli/init/init.ts';
 import { joinHost } from '../../../src/cli/join.ts';
-import { carryOut } from '../../../src/cli/init/carry-out.ts';
+import { applyInitPlan } from '../../../src/cli/init/apply-init-plan.ts';
 import { initMember } from '../../../src/daemon/commands/init.ts';
 
 const nobody = 65_534;
@@ -32,7 +32,7 @@ describe('cli/init: where a member cannot be made', () => {
       secret: 'b'.repeat(64),
       expiresAt: '2030-01-01T00:00:00Z',
     });
-    const joining = carryOut(
+    const joining = applyInitPlan(
       { kind: 'join', by: { token }, address: '192.0.2.7:8443', memberConfig: [] },
       { daemon: { run: unused, start: unused }, dataDir, report: () => undefined },
     );
@@ -51,7 +51,7 @@ describe('cli/init: where a member cannot be made', () => {
   for (const [address, message] of unreachable) {
     it(`makes no member that nobody could reach at ${address}`, async () => {
       const deps = { daemon: unstarted, dataDir, report: () => undefined };
-      await assert.rejects(carryOut({ ...founding, address }, deps), message);
+      await assert.rejects(applyInitPlan({ ...founding, address }, deps), message);
     });
   }
 
@@ -60,7 +60,7 @@ describe('cli/init: where a member cannot be made', () => {
     await once(other, 'listening');
     const { port } = other.address() as AddressInfo; // of a TCP server
     const deps = { daemon: unstarted, dataDir, report: () => undefined };
-    const carried = carryOut({ ...founding, address: `127.0.0.1:${port}` }, deps);
+    const carried = applyInitPlan({ ...founding, address: `127.0.0.1:${port}` }, deps);
     await assert.rejects(carried, /port \d+ is already/);
   });
 

@@ -7,7 +7,7 @@ import path from 'node:path';
 import type { RotationStep } from '../../../src/api/cluster/authority.ts';
 import { systemClock } from '../../../src/base/clock.ts';
 import { silentLogger } from '../../../src/base/logger.ts';
-import { carryOut } from '../../../src/membership/authority/carry-out.ts';
+import { applyRotationStep } from '../../../src/membership/authority/apply-rotation-step.ts';
 import type { OpenRotation } from '../../../src/membership/authority/rotation-record.ts';
 import { describeDataDir, type DataDir } from '../../../src/membership/files/data-dir.ts';
 import { createKubeconfigEditor } from '../../../src/membership/files/kubeconfig-file.ts';
@@ -70,7 +70,7 @@ describe('daemon: a member that carries out a step of an exchange', () => {
       if (calls.count === failsAt) throw new Error('the power is cut');
     };
     const editor = createKubeconfigEditor(dataDir.adminKubeconfig);
-    await carryOut(
+    await applyRotationStep(
       {
         context: { clock: systemClock, config, dataDir, identity, logger: silentLogger },
         apiServer: { replaceCertificate: call, closeRevokedLogins: call },

@@ -9,7 +9,7 @@ import { initMember } from '../../../src/daemon/commands/init.ts';
 import { requireConfig, writeConfig } from '../../../src/membership/files/config.ts';
 import { describeDataDir } from '../../../src/membership/files/data-dir.ts';
 import { readIdentity } from '../../../src/membership/files/member-identity.ts';
-import { prepareStart } from '../../../src/membership/standing/prepare-start.ts';
+import { prepareStart } from '../../../src/membership/validity/prepare-start.ts';
 
 describe('daemon: the only member without its database', function () {
   this.timeout(20_000);

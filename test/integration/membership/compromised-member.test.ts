@@ -21,7 +21,7 @@ import {
 import { createPrivateKeyPem, publicKeyPemOf } from '../../../src/membership/pki/keys.ts';
 import { postToMember } from '../../../src/membership/client/post-to-member.ts';
 import { readIdentity } from '../../../src/membership/files/member-identity.ts';
-import { rejoinPath } from '../../../src/membership/standing/membership-protocol.ts';
+import { rejoinPath } from '../../../src/membership/validity/membership-protocol.ts';
 import { trustPath } from '../../../src/membership/client/fetch-token.ts';
 import { openApiConnection, type ApiEndpoint } from '../../../src/runtime/api-connection.ts';
 import { createClusterApi } from '../../../src/runtime/create-cluster-api.ts';

@@ -8,7 +8,7 @@ import { secrets } from '../../../src/api/builtin.ts';
 import { decodeJoinToken, encodeJoinToken } from '../../../src/api/formats/join-token.ts';
 import { clusters, members, storagePools } from '../../../src/api/generated/resources.ts';
 import { systemClock } from '../../../src/base/clock.ts';
-import { lookUpQuestions } from '../../../src/membership/client/approach-cluster.ts';
+import { lookUpQuestions } from '../../../src/membership/client/find-reachable-member.ts';
 import { elapse } from '../../support/elapse.ts';
 import { FakeClock } from '../../support/fake-clock.ts';
 import { DaemonCluster, runMusterd } from '../../support/members/daemon-cluster.ts';

@@ -20,7 +20,7 @@ import { silentLogger } from '../../../src/base/logger.ts';
 import { readPeersFile } from '../../../src/consensus/membership/peers-file.ts';
 import { describeDataDir } from '../../../src/membership/files/data-dir.ts';
 import { readIdentity, type MemberIdentity } from '../../../src/membership/files/member-identity.ts';
-import { queryMembership } from '../../../src/membership/standing/query-membership.ts';
+import { queryMembership } from '../../../src/membership/validity/query-membership.ts';
 import { openApiConnection, type ApiEndpoint } from '../../../src/runtime/api-connection.ts';
 import { createClusterApi } from '../../../src/runtime/create-cluster-api.ts';
 import { readKubeconfig } from '../../../src/membership/client/read-kubeconfig.ts';

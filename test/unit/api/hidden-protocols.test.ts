@@ -39,7 +39,7 @@ describe('code that reads the text of a message', () => {
       'cli/shared/progress-line.ts',
       'lxd-api/streams/exec.ts',
       'manifests/explain-keys.ts',
-      'membership/client/approach-cluster.ts',
+      'membership/client/find-reachable-member.ts',
       'plan/answer-plan.ts',
       'plan/scenario.ts',
       'reconcilers/transfer/advise.ts',
@@ -65,7 +65,7 @@ describe('the capabilities of storage drivers', () => {
     const settings = [
       'cli/doctor/evaluate-cluster.ts',
       'cli/init/ask-for-pools.ts',
-      'cli/init/interview.ts',
+      'cli/init/prompt-for-plan.ts',
       'cli/storage.ts',
       'lxd/translate-pool.ts',
       'lxd-api/resources/pools.ts',

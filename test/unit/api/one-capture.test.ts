@@ -10,7 +10,7 @@ const listFiles = (pattern: RegExp) => texts.filter(([, text]) => pattern.test(t
 
 /** Why each of these creates Snapshots without `build-capture.ts`. */
 const exceptions = {
-  'cli/adopt/bring-by-export.ts': 'fills them from an export',
+  'cli/adopt/import-by-export.ts': 'fills them from an export',
   'cli/adopt/snapshots.ts': 'takes them of a disk that has never run here',
   'cli/instance/shared/take-snapshot.ts': "is the user's own snapshot",
   'controllers/rename.ts': 'renames them',

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { clusterChangeFor, readClusterSetting } from '../../../src/lxd/cluster-settings.ts';
-import { readKeyValues } from '../../../src/lxd/words/key-values.ts';
+import { readKeyValues } from '../../../src/lxd/arguments/key-values.ts';
 import { changeFor, changeForAll, readSetting, readSettings } from '../../../src/lxd/member-settings.ts';
-import { splitList } from '../../../src/lxd/words/split-list.ts';
+import { splitList } from '../../../src/lxd/arguments/split-list.ts';
 import { withoutRoles, withRoles } from '../../../src/cli/cluster/member-roles.ts';
 import { buildMember } from '../../support/build-objects.ts';
 

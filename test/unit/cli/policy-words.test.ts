@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { parseForwardPort, parseTarget } from '../../../src/cli/network/policies.ts';
 import { readAclRule } from '../../../src/lxd/acl-rule.ts';
-import { readKeyValues } from '../../../src/lxd/words/key-values.ts';
+import { readKeyValues } from '../../../src/lxd/arguments/key-values.ts';
 
 const parseRule = (direction: 'egress' | 'ingress', words: readonly string[]) =>
   readAclRule(direction, readKeyValues(words));

@@ -5,7 +5,7 @@ import { replicaOfAnnotation, standbySinceAnnotation, transferLabel } from '../.
 import type { KubernetesObject } from '../../../src/api/meta.ts';
 import { namePassSnapshot } from '../../../src/controllers/transfer/capture-originals.ts';
 import { fetchDisks } from '../../../src/controllers/transfer/fetch-disks.ts';
-import { handOver, tidy } from '../../../src/controllers/transfer/hand-over.ts';
+import { handOver, cleanUpTransfer } from '../../../src/controllers/transfer/hand-over.ts';
 import type { TransferContext } from '../../../src/controllers/transfer/transfer-context.ts';
 import { plan } from '../../../src/controllers/transfer/plan.ts';
 import { copyDependencies, prepare } from '../../../src/controllers/transfer/prepare.ts';
@@ -86,7 +86,7 @@ describe('controllers: a Transfer', () => {
       const deeds: string[] = [];
       const target = openSide([buildInstance('web', { spec: { hold: run, from } })], deeds);
       target.changeDisk = () => Promise.resolve(void deeds.push('unprotect'));
-      await tidy(
+      await cleanUpTransfer(
         buildTransferContext(
           { ...move, mode: 'Refresh' },
           { failure: 'it was cancelled' },

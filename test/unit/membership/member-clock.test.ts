@@ -82,7 +82,7 @@ const harmless: Readonly<Record<string, string>> = {
   'daemon/git/webhook-route.ts': stamp,
   'daemon/run/serve-api.ts': again,
   'hostagent/trash/trash-space.ts': pace,
-  'membership/client/approach-cluster.ts': pinned,
+  'membership/client/find-reachable-member.ts': pinned,
   'membership/client/fetch-token.ts': pinned,
   'membership/client/issue-join-token.ts': again,
   'membership/files/complete-identity.ts': reissued,

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 
 import { cannotMoveReason } from '../../../src/api/placement/move.ts';
-import { isProblem } from '../../../src/api/standing.ts';
+import { isProblem } from '../../../src/api/status-summary.ts';
 
 describe('api/standing: moves', () => {
   const ready = { type: 'Ready', status: 'True' };

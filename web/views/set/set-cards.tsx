@@ -8,7 +8,7 @@ import { findObstacle } from '../../api/rights.ts';
 import { formatPath, listFineChanges } from '../../model/changes.ts';
 import { summarize } from '../../model/form-texts.ts';
 import { referTo } from '../../model/kinds.ts';
-import { standingOf } from '../../../src/api/standing.ts';
+import { statusSummaryOf } from '../../../src/api/status-summary.ts';
 import { capitalize, toSortKey } from '../../model/words.ts';
 import { Button } from '../../widgets/button.tsx';
 import { Ago, Badge, Card, Facts, Meter, ObjectLink, SmallTable } from '../../widgets/parts.tsx';
@@ -59,7 +59,7 @@ function Replicas({ set }: Props) {
   const { revisions = [], rollout } = set.status ?? {};
   const describe = (replica: Instance) => {
     const revision = revisions.find(({ hash }) => hash === replica.metadata.labels?.[templateHashLabel]);
-    const standing = standingOf(replica);
+    const standing = statusSummaryOf(replica);
     const isUpdated = revision !== undefined && isCurrent(set, revision);
     const waiting =
       rollout === undefined || rollout.phase === 'Updating'

@@ -19,7 +19,7 @@ import { readObject } from '../../api/read.ts';
 import { toCreate } from '../../model/writes.ts';
 import { askToWrite, commit } from '../../objects/commit.tsx';
 import { findKnownResource, referTo, type AnyResource } from '../../model/kinds.ts';
-import { standingOf } from '../../../src/api/standing.ts';
+import { statusSummaryOf } from '../../../src/api/status-summary.ts';
 import { formatValue } from '../../model/words.ts';
 import { Actions } from '../../objects/actions.tsx';
 import { changeAll } from '../../objects/change.ts';
@@ -229,7 +229,7 @@ function Snapshots({ source }: { readonly source: KubernetesObject }) {
           .map((one) => [
             <ObjectLink to={referTo(snapshots, one)}>{shortNameOf(one)}</ObjectLink>,
             <>
-              <Badge standing={standingOf(one)} /> {standingOf(one).reason}
+              <Badge standing={statusSummaryOf(one)} /> {statusSummaryOf(one).reason}
             </>,
             <Ago at={one.status?.takenAt} />,
             <Ago at={one.spec.expiresAt} />,

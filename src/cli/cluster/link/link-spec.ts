@@ -1,7 +1,7 @@
 import type { ClusterLink } from '../../../api/generated/cluster-link.ts';
 import { linkTokenPlace, type LinkType } from '../../../api/link/link.ts';
 import { UsageError } from '../../../base/usage-error.ts';
-import { readKeyValues } from '../../../lxd/words/key-values.ts';
+import { readKeyValues } from '../../../lxd/arguments/key-values.ts';
 
 export interface CreateFlags {
   readonly token?: string;

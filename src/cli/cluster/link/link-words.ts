@@ -9,7 +9,7 @@ import { printValue } from '../../shared/escape-console.ts';
 import { createListCommand } from '../../shared/list-command.ts';
 import { formatObject, type Column } from '../../shared/output.ts';
 import type { OutputFlags } from '../../program/flags.ts';
-import { readKeyValues } from '../../../lxd/words/key-values.ts';
+import { readKeyValues } from '../../../lxd/arguments/key-values.ts';
 import { getLink } from './link-access.ts';
 import { linkRules } from '../../../lxd/forms/cluster-forms.ts';
 import { readSetting } from '../../../lxd/translate-config.ts';

@@ -1,6 +1,6 @@
 import type { InstanceDevice, InstancePlacement, InstanceSpec } from '../../../api/generated/instance.ts';
 import { translateDevice } from '../../../lxd/translate-device.ts';
-import { readKeyValues } from '../../../lxd/words/key-values.ts';
+import { readKeyValues } from '../../../lxd/arguments/key-values.ts';
 import { UsageError } from '../../../base/usage-error.ts';
 import { publishForm, readMount, readPublish, toName, volumeForm, type NamedDevice } from './docker-words.ts';
 import { configPatchFor } from '../../../lxd/instance-settings.ts';

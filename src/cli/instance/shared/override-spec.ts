@@ -5,7 +5,7 @@ import { expandPresent } from '../../../api/instance/expand-instance.ts';
 import { patchSpec } from '../../../lxd/translate-config.ts';
 import type { ClusterConnection } from '../../shared/cluster-connection.ts';
 import { UsageError } from '../../../base/usage-error.ts';
-import { readKeyValues } from '../../../lxd/words/key-values.ts';
+import { readKeyValues } from '../../../lxd/arguments/key-values.ts';
 import { configPatchFor } from '../../../lxd/instance-settings.ts';
 import { readDevices } from './launch-spec.ts';
 import { listIfAllowed, requireExisting } from './require-existing.ts';

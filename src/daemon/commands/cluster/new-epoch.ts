@@ -9,7 +9,7 @@ import { makeSoleVoter } from '../../../consensus/engine/helper-command.ts';
 import { markDatabase } from '../../../consensus/recovery/database-mark.ts';
 import { planEpoch } from '../../../consensus/recovery/found-epoch.ts';
 import { withOfflineStore } from '../../../consensus/recovery/offline-store.ts';
-import { setAside } from '../../../consensus/recovery/set-aside.ts';
+import { quarantineDirectory } from '../../../consensus/recovery/quarantine-directory.ts';
 import { writeConfig, type MemberConfig } from '../../../membership/files/config.ts';
 import { findReleasePaths } from '../../run/paths.ts';
 import { abandonOperations, abandonRestores } from './abandon-work.ts';
@@ -53,7 +53,7 @@ export async function foundEpochHere(
   const address = peers.find((peer) => peer.id === id)?.address ?? config.address;
   // dqlite has synced only what it wrote, not the files that were copied.
   await syncTree(draft);
-  const aside = await setAside(dataDir.database, nowMs);
+  const aside = await quarantineDirectory(dataDir.database, nowMs);
   await rename(draft, dataDir.database);
   await writePeersFile(dataDir.peers, peers);
   const { isNewCluster: _founded, ...settled } = config;

@@ -4,7 +4,7 @@ import { readAdminEndpoint } from '../../../membership/files/admin-endpoint.ts';
 import { requireConfig } from '../../../membership/files/config.ts';
 import { describeDataDir } from '../../../membership/files/data-dir.ts';
 import { OperatorError } from '../../../base/operator-error.ts';
-import { raftNodesPath } from '../../../membership/standing/raft-nodes-route.ts';
+import { raftNodesPath } from '../../../membership/validity/raft-nodes-route.ts';
 import { confirmOrAbort, type ConfirmedFlags } from './confirm.ts';
 
 const defaultPort = 8443;

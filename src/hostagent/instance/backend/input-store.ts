@@ -1,7 +1,7 @@
 import { createHmac, randomBytes } from 'node:crypto';
 import { mkdir, readFile, rm, stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { isThere } from '../../../base/is-there.ts';
+import { isAccessible } from '../../../base/is-accessible.ts';
 import { memoize } from '../../../base/memoize.ts';
 import { replaceFile } from '../../../base/replace-file.ts';
 import { systemCodeOf } from '../../../base/system-code-of.ts';
@@ -65,14 +65,14 @@ export class InputStore {
   }
 
   async remove(commands: CommandRunner, signal: AbortSignal): Promise<void> {
-    if (!(await isThere(this.directory))) return;
+    if (!(await isAccessible(this.directory))) return;
     if (await this.#isMounted())
       await commands.run({ program: 'umount', args: ['--lazy', this.directory] }, signal);
     await rm(this.directory, { recursive: true, force: true });
   }
 
   async #isMounted(): Promise<boolean> {
-    if (!(await isThere(this.directory))) return false;
+    if (!(await isAccessible(this.directory))) return false;
     const [own, parent] = await Promise.all([stat(this.directory), stat(dirname(this.directory))]);
     return own.dev !== parent.dev;
   }

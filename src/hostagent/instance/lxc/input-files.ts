@@ -13,7 +13,7 @@ import {
 } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { IdRange } from '../../../api/instance/raw-idmap.ts';
-import { isThere } from '../../../base/is-there.ts';
+import { isAccessible } from '../../../base/is-accessible.ts';
 import { replaceFile } from '../../../base/replace-file.ts';
 import { sha256Hex } from '../../../base/sha256-hex.ts';
 import type { Attachment, Attachments } from '../../device/driver.ts';
@@ -80,7 +80,7 @@ export async function checkFileDirectory(
 /** A directory that the spec no longer names is emptied. */
 export async function updateInputFiles(store: InputStore, { directories }: InputValues): Promise<void> {
   const file = join(store.directory, mountsFile);
-  if (!(await isThere(file))) return;
+  if (!(await isAccessible(file))) return;
   const { paths, ranges } = JSON.parse(await readFile(file, 'utf8')) as FileMounts; // this module wrote the file
   for (const path of paths) {
     const { files } = directories.find((one) => one.path === path) ?? { files: [] };
@@ -109,7 +109,7 @@ async function publish(
     await create();
     await rename(draft, join(base, name));
   };
-  if (!(await isThere(base))) await createDirectory(base, ranges);
+  if (!(await isAccessible(base))) await createDirectory(base, ranges);
   const present = await readdir(base);
   if (!present.includes(generation)) await place(generation, () => writeGeneration(draft, files, ranges));
   if (!present.includes(currentLink) || (await readlink(join(base, currentLink))) !== generation)

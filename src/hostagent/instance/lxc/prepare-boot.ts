@@ -1,7 +1,7 @@
 import { chown, mkdir, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { isNamespacedSysctl } from '../../../api/instance/sysctl.ts';
-import { isThere } from '../../../base/is-there.ts';
+import { isAccessible } from '../../../base/is-accessible.ts';
 import { isLxcfsRunning } from '../../../base/lxcfs.ts';
 import { replaceFile } from '../../../base/replace-file.ts';
 import { systemCodeOf } from '../../../base/system-code-of.ts';
@@ -173,7 +173,7 @@ async function loadRequestedModule(
   name: string,
   signal: AbortSignal,
 ): Promise<void> {
-  if (await isThere(`/sys/module/${name.replaceAll('-', '_')}`)) return;
+  if (await isAccessible(`/sys/module/${name.replaceAll('-', '_')}`)) return;
   await commands
     .run({ program: 'modprobe', args: ['--use-blacklist', '--', name] }, signal)
     .catch((cause: unknown) => {

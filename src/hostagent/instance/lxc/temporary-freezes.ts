@@ -1,6 +1,6 @@
 import type { Clock } from '../../../base/clock.ts';
 import { KeyedMutex } from '../../../base/keyed-mutex.ts';
-import { hasComeToRest, isFrozen, setFrozen } from '../../cgroup/cgroup-files.ts';
+import { isFreezeComplete, isFrozen, setFrozen } from '../../cgroup/cgroup-files.ts';
 
 const restCheckMs = 5;
 // The wait is limited, because a process that is blocked on a disk or a network file system may never freeze.
@@ -48,7 +48,7 @@ export class TemporaryFreezes {
     if (moment === undefined) return work().then(() => isFrozen(cgroups).catch(() => false));
     try {
       const untilMs = this.#clock.monotonicMs() + restTimeoutMs;
-      while (!(await hasComeToRest(cgroups)) && this.#clock.monotonicMs() < untilMs)
+      while (!(await isFreezeComplete(cgroups)) && this.#clock.monotonicMs() < untilMs)
         await this.#clock.sleep(restCheckMs);
       await work();
       return this.#moments.get(name) === moment;

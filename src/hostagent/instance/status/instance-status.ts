@@ -203,11 +203,11 @@ function describeReady(facts: InstanceFacts, running: ConditionText): ConditionT
     return { ...running, status: ['Stopped', heldReason].includes(running.reason) ? 'True' : 'False' };
   }
   if (!isUp) return { status: 'False', reason: running.reason, message: running.message };
-  return findUnserving(facts) ?? { status: 'True', reason: 'Ready', message: prepared.message };
+  return explainUnresponsive(facts) ?? { status: 'True', reason: 'Ready', message: prepared.message };
 }
 
 /** Returns why a running instance does not answer. */
-export function findUnserving(facts: InstanceFacts): ConditionText | undefined {
+export function explainUnresponsive(facts: InstanceFacts): ConditionText | undefined {
   const { missing = [] } = facts;
   if (missing.length > 0)
     return { status: 'False', reason: 'Disconnected', message: `its host lacks ${listSome(missing)}` };

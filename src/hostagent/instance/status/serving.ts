@@ -3,7 +3,7 @@ import { formatTimestamp } from '../../../api/formats/timestamp.ts';
 import type { Instance } from '../../../api/generated/instance.ts';
 import { stalledAfterMs, servingCondition } from '../../../api/report-condition.ts';
 import { findUnreachable } from './connectivity.ts';
-import { findUnserving, type InstanceFacts } from './instance-status.ts';
+import { explainUnresponsive, type InstanceFacts } from './instance-status.ts';
 
 const cutOffReason = 'CutOff';
 
@@ -24,7 +24,7 @@ export function describeServing(
   const lost = findLostNetwork(stored, facts);
   if (lost !== undefined && facts.missing?.[0] === undefined)
     return { status: 'False', reason: cutOffReason, message: lost };
-  const { reason, message } = findUnserving(facts) ?? {};
+  const { reason, message } = explainUnresponsive(facts) ?? {};
   return reason === undefined
     ? { status: 'True', reason: servingCondition, message: '' }
     : { status: 'False', reason, message: message ?? '' };

@@ -14,7 +14,7 @@ import {
 } from '../../../base/net/ipv4-ranges.ts';
 
 /** The addresses that one interface holds exclusively on its network. */
-export interface Seat {
+export interface NicAddresses {
   readonly hwaddr: string;
   readonly ipv4Address?: string;
   readonly ipv6Addresses: readonly string[];
@@ -28,17 +28,17 @@ export type Leases = ReadonlyMap<string, string>;
  * reserves it later. All methods are synchronous, so that concurrent callers cannot get the same address.
  */
 export class AddressBook {
-  readonly #seats = new Map<string, Seat>();
+  readonly #seats = new Map<string, NicAddresses>();
   /** Maps each MAC and IP address to the ID of its holder. */
   readonly #holders = new Map<string, string>();
   /** The IDs of the NICs that have `isRefused` set. */
   readonly #refused = new Set<string>();
 
-  constructor(seats: Iterable<readonly [id: string, seat: Seat]>) {
+  constructor(seats: Iterable<readonly [id: string, seat: NicAddresses]>) {
     for (const [id, seat] of seats) this.#put(id, seat);
   }
 
-  get(id: string): Seat | undefined {
+  get(id: string): NicAddresses | undefined {
     return this.#seats.get(id);
   }
 
@@ -57,13 +57,13 @@ export class AddressBook {
   }
 
   /** Throws `InUse` if another NIC has a requested address, and `NoSpace` if no address is free. */
-  take(spec: NetworkSpec, host: NetworkHost, leases: Leases): Seat {
+  take(spec: NetworkSpec, host: NetworkHost, leases: Leases): NicAddresses {
     const hwaddr = host.hwaddr.toLowerCase();
     if (host.ipv6Address !== undefined) refuseForeignIpv6(spec, canonicalIp(host.ipv6Address));
     const ipv6Addresses = listIpv6(spec, hwaddr, host.ipv6Address);
     for (const address of [hwaddr, ...ipv6Addresses]) this.#refuseTaken(spec, host.id, address);
     const ipv4Address = this.#chooseIpv4(spec, host, leases);
-    const seat: Seat = {
+    const seat: NicAddresses = {
       hwaddr,
       ...(ipv4Address === undefined ? {} : { ipv4Address }),
       ipv6Addresses,
@@ -82,7 +82,7 @@ export class AddressBook {
     }
   }
 
-  #put(id: string, seat: Seat): void {
+  #put(id: string, seat: NicAddresses): void {
     this.#seats.set(id, seat);
     for (const address of addressesOf(seat)) {
       if (!this.#holders.has(address)) this.#holders.set(address, id);
@@ -136,7 +136,7 @@ export class AddressBook {
   }
 }
 
-export function addressesOf({ hwaddr, ipv4Address, ipv6Addresses }: Seat): readonly string[] {
+export function addressesOf({ hwaddr, ipv4Address, ipv6Addresses }: NicAddresses): readonly string[] {
   return [hwaddr, ...(ipv4Address === undefined ? [] : [ipv4Address]), ...ipv6Addresses];
 }
 

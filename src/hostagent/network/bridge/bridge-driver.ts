@@ -1,7 +1,7 @@
 import { mkdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Clock } from '../../../base/clock.ts';
-import { isThere } from '../../../base/is-there.ts';
+import { isAccessible } from '../../../base/is-accessible.ts';
 import { linkLocalAddress } from '../../../base/net/eui64.ts';
 import { readOnce } from '../../../base/read-once.ts';
 import { KeyedMutex } from '../../../base/keyed-mutex.ts';
@@ -25,7 +25,7 @@ import { createPortGuard, type PortGuard } from '../port-guard.ts';
 import { buildBlockedPort, buildOpenPort, buildPortRules, type PortAddresses } from '../port-rules.ts';
 import { loadRules, dropTable } from '../nft-table.ts';
 import { removeLastNics } from '../remove-last-nics.ts';
-import { AddressBook, type Seat } from './address-book.ts';
+import { AddressBook, type NicAddresses } from './address-book.ts';
 import { parseFirewallDigest } from './bridge-output.ts';
 import { hostsDirectory } from './dnsmasq-config.ts';
 import { createDnsmasqProcess, type DnsmasqProcess } from './dnsmasq-process.ts';
@@ -100,7 +100,8 @@ export function createBridgeDriver(deps: BridgeDriverDeps): NetworkDriver {
     },
     async releaseNic(id, keeper, signal) {
       for (const name of await listDirectory(deps.directory)) {
-        if (name === keeper || !(await isThere(join(deps.directory, name, hostsDirectory, id)))) continue;
+        if (name === keeper || !(await isAccessible(join(deps.directory, name, hostsDirectory, id))))
+          continue;
         const tools = toolsOf({ name });
         await forgetHost(tools, networkInterfaceName(name), id, signal);
         await tools.policies.putAgain(signal);
@@ -296,7 +297,7 @@ async function putHost(
     await forgetHost(tools, spec.interface, usurper, signal);
   }
   const leases = book.get(id) === undefined ? await dnsmasq.readLeases() : new Map<string, string>();
-  const guard = (held: Seat, routes: readonly string[]): Promise<void> => {
+  const guard = (held: NicAddresses, routes: readonly string[]): Promise<void> => {
     policies.note(id, host.owner, [
       ...routes,
       ...(host.routes?.filter((route) => !wanted.includes(route)) ?? []),
@@ -341,7 +342,7 @@ function namesOf({ dns, isJoined }: NetworkSpec, { name }: NetworkHost) {
 
 function addressesOf(
   { ipv4, ipv6 }: NetworkSpec,
-  { hwaddr, ipv4Address, ipv6Addresses }: Seat,
+  { hwaddr, ipv4Address, ipv6Addresses }: NicAddresses,
   onLink: readonly string[],
 ): PortAddresses {
   const { true: more6 = [], false: more4 = [] } = Object.groupBy(onLink, (one) => String(one.includes(':')));

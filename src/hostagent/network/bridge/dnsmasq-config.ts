@@ -2,7 +2,7 @@ import ipaddr from 'ipaddr.js';
 import { formatIpv4, lendableRanges } from '../../../base/net/ipv4-ranges.ts';
 import { canonicalSubnet, hostOfCidr } from '../../../base/net/subnets.ts';
 import type { Ipv4Spec, Ipv6Spec, NetworkSpec } from '../driver.ts';
-import type { Seat } from './address-book.ts';
+import type { NicAddresses } from './address-book.ts';
 
 export const leasesFile = 'dnsmasq.leases';
 export const pidFile = 'dnsmasq.pid';
@@ -93,7 +93,7 @@ function maskOf(cidr: string): string {
 }
 
 /** Returns a NIC's dhcp-host line. dnsmasq detects new files by itself. */
-export function buildHostLine({ hwaddr, ipv4Address, ipv6Addresses }: Seat, tag?: string): string {
+export function buildHostLine({ hwaddr, ipv4Address, ipv6Addresses }: NicAddresses, tag?: string): string {
   const parts = [
     hwaddr,
     ...(tag === undefined ? [] : [`set:${tag}`]),
@@ -104,7 +104,7 @@ export function buildHostLine({ hwaddr, ipv4Address, ipv6Addresses }: Seat, tag?
 }
 
 /** The inverse of `buildHostLine`. Returns undefined for a malformed line. */
-export function parseHostLine(line: string): Seat | undefined {
+export function parseHostLine(line: string): NicAddresses | undefined {
   const [hwaddr = '', ...parts] = line.trim().split(',');
   if (!/^([0-9a-f]{2}:){5}[0-9a-f]{2}$/.test(hwaddr)) return undefined;
   const ipv4Address = parts.find((part) => /^[\d.]+$/.test(part));
@@ -112,7 +112,7 @@ export function parseHostLine(line: string): Seat | undefined {
   return { hwaddr, ...(ipv4Address === undefined ? {} : { ipv4Address }), ipv6Addresses };
 }
 
-export function buildNameLines({ ipv4Address, ipv6Addresses }: Seat, name: string): string {
+export function buildNameLines({ ipv4Address, ipv6Addresses }: NicAddresses, name: string): string {
   const addresses = [...(ipv4Address === undefined ? [] : [ipv4Address]), ...ipv6Addresses];
   return addresses.map((address) => `${address} ${name}\n`).join('');
 }

@@ -1,7 +1,7 @@
 import { appendFile, mkdir, readdir, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import type { Clock } from '../../../base/clock.ts';
-import { isThere } from '../../../base/is-there.ts';
+import { isAccessible } from '../../../base/is-accessible.ts';
 import { oneAtATime } from '../../../base/keyed-mutex.ts';
 import { replaceFile } from '../../../base/replace-file.ts';
 import type { CommandRunner } from '../../exec/command.ts';
@@ -10,7 +10,7 @@ import { identifyProcess } from '../../exec/process-identity.ts';
 import { readText } from '../../exec/read-text.ts';
 import { findService, stopService, type Service } from '../../exec/service.ts';
 import type { RenderedText } from '../driver.ts';
-import { addressesOf, type Leases, type Seat } from './address-book.ts';
+import { addressesOf, type Leases, type NicAddresses } from './address-book.ts';
 import {
   buildDomainLines,
   buildHostLine,
@@ -36,7 +36,7 @@ export interface DnsmasqProcess {
   stop(signal: AbortSignal): Promise<void>;
   listHosts(): Promise<readonly string[]>;
   /** Reads each interface's addresses from the files. */
-  readSeats(): Promise<readonly (readonly [id: string, seat: Seat])[]>;
+  readSeats(): Promise<readonly (readonly [id: string, seat: NicAddresses])[]>;
   readLeases(): Promise<Leases>;
   putHost(entry: HostEntry, bridge: string, signal: AbortSignal): Promise<void>;
   /** Writes the names of the whole cluster, as lines of a hosts file. */
@@ -47,7 +47,7 @@ export interface DnsmasqProcess {
 
 export interface HostEntry {
   readonly id: string;
-  readonly seat: Seat;
+  readonly seat: NicAddresses;
   /** The NIC's fully qualified DNS name, followed by its aliases, as in a hosts file. */
   readonly name: string | undefined;
   /** The search domains, starting with its own. */
@@ -138,7 +138,7 @@ export function createDnsmasqProcess(
 
     async putNames(lines) {
       // The directory may have just been removed with its network, and must not be recreated.
-      if (await isThere(join(directory, namesDirectory)))
+      if (await isAccessible(join(directory, namesDirectory)))
         await putFile(pathIn(namesDirectory, clusterNames), lines);
     },
 

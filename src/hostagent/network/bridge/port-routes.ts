@@ -13,12 +13,12 @@ import type { NetworkSpec } from '../driver.ts';
 import { keepForNetwork } from '../keep-for-network.ts';
 import { routeProtocols } from '../route-protocols.ts';
 import { overlaps } from '../../../base/net/subnets.ts';
-import type { Seat } from './address-book.ts';
+import type { NicAddresses } from './address-book.ts';
 
 interface RoutedPort {
   readonly id: string;
   readonly network: NetworkSpec;
-  readonly seat: Seat;
+  readonly seat: NicAddresses;
 }
 
 interface Routed {
@@ -140,7 +140,7 @@ export class PortRoutes {
 /** Returns the route's words for its gateway. Without an IPv4 subnet, the NIC answers ARP for the addresses itself. */
 function findGateway(
   { ipv4 }: NetworkSpec,
-  { hwaddr, ipv4Address }: Seat,
+  { hwaddr, ipv4Address }: NicAddresses,
   subnet: string,
 ): readonly string[] | undefined {
   if (subnet.includes(':')) return ['via', linkLocalAddress(hwaddr)];

@@ -1,7 +1,7 @@
 import { mkdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { logicalPortName } from '../../../api/network/ovn.ts';
-import { isThere } from '../../../base/is-there.ts';
+import { isAccessible } from '../../../base/is-accessible.ts';
 import { replaceFile } from '../../../base/replace-file.ts';
 import { HostError } from '../../exec/host-error.ts';
 import { listDirectory } from '../../exec/list-directory.ts';
@@ -102,7 +102,7 @@ class OvnPorts {
   async put(network: NetworkSpec, host: NetworkHost, signal: AbortSignal): Promise<void> {
     const { id } = host;
     const note = join(this.directoryOf(network), id);
-    const isNoted = await isThere(note);
+    const isNoted = await isAccessible(note);
     if (!isNoted) await replaceFile(note, '');
     const end = switchEndOf(id, await this.#openSwitch(signal));
     const rules = buildSplice(host, end);
@@ -145,7 +145,7 @@ class OvnPorts {
   /** Does nothing while the instance's interface still exists. */
   async remove(network: NetworkRef, id: string, signal: AbortSignal): Promise<void> {
     const { ovn, portsDirectory } = this.#deps;
-    const vswitch = (await isThere(ovn.tools.directory)) ? await this.#openSwitch(signal) : undefined;
+    const vswitch = (await isAccessible(ovn.tools.directory)) ? await this.#openSwitch(signal) : undefined;
     const end = vswitch === undefined ? id : switchEndOf(id, vswitch);
     const found = await vswitch?.change(
       [['--if-exists', 'get', 'Interface', end, 'external_ids:iface-id']],

@@ -1,7 +1,7 @@
 import { createPrivateKey, generateKeyPairSync } from 'node:crypto';
 import { mkdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { isThere } from '../../../base/is-there.ts';
+import { isAccessible } from '../../../base/is-accessible.ts';
 import { canonicalSubnet } from '../../../base/net/subnets.ts';
 import { replaceFile } from '../../../base/replace-file.ts';
 import { sha256Hex } from '../../../base/sha256-hex.ts';
@@ -37,7 +37,7 @@ export class WireGuardDevice {
 
   async isInstalled(signal: AbortSignal): Promise<boolean> {
     if ((await findProgram('wg')) === undefined) return false;
-    if ((await findProgram('wireguard-go')) !== undefined || (await isThere('/sys/module/wireguard')))
+    if ((await findProgram('wireguard-go')) !== undefined || (await isAccessible('/sys/module/wireguard')))
       return true;
     return (await this.#attempt('modinfo', ['wireguard'], signal)) !== undefined;
   }
@@ -125,7 +125,7 @@ export class WireGuardDevice {
 
   /** Deletes the interface and its key. wireguard-go exits when its interface is deleted. */
   async remove(signal: AbortSignal): Promise<void> {
-    if (!(await isThere(this.#directory))) return;
+    if (!(await isAccessible(this.#directory))) return;
     await keptStateOf(this.#commands).release(this.#name);
     if ((await this.#findLink(signal)) !== undefined)
       await this.#commands.run({ program: 'ip', args: ['link', 'delete', 'dev', this.#name] }, signal);

@@ -20,7 +20,7 @@ import {
   removeUnusedParents,
   renameImage,
 } from './rbd-images.ts';
-import { evictClients, vacate } from './rbd-lock.ts';
+import { evictClients, ensureNoLockHolder } from './rbd-lock.ts';
 import { RbdMappings } from './rbd-mappings.ts';
 
 interface CephDriverDeps extends Omit<MountedTools, 'fileSystems'> {
@@ -118,11 +118,11 @@ async function apply(work: RbdWork, { action }: PoolStep): Promise<void> {
 }
 
 async function rename(work: RbdWork, disk: Disk, image: string): Promise<void> {
-  if (!disk.name.startsWith(draftPrefix)) await vacate(work, disk, { isTakeover: false });
+  if (!disk.name.startsWith(draftPrefix)) await ensureNoLockHolder(work, disk, { isTakeover: false });
   // An image renamed to a successor (`nameSuccessor`) replaces the volume, so a member that still had the volume mapped would
   // lose its writes. Raw disks are skipped: their file system's lock covers them, and the old volume may have none.
   if (image === nameSuccessor(subjectOf(image)) && !isRawDisk(image))
-    await vacate(work, describeDisk(subjectOf(image)), { isTakeover: false });
+    await ensureNoLockHolder(work, describeDisk(subjectOf(image)), { isTakeover: false });
   await renameImage(work, disk.id, image);
 }
 

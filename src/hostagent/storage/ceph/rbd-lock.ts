@@ -37,7 +37,7 @@ const hourSeconds = 3_600;
 const fenceSeconds = 5 * 365 * 24 * hourSeconds;
 
 /** Ensures that no member holds the disk, or throws `InUse`. Returns the name of the RADOS object that carries its locks. */
-export async function vacate(tools: CephTools, disk: Disk, claim: Claim): Promise<string> {
+export async function ensureNoLockHolder(tools: CephTools, disk: Disk, claim: Claim): Promise<string> {
   const object = await findHeader(tools, disk);
   // Check the holder first. A joiner that becomes the holder meanwhile has the holder's lock, so our `takeLock` then fails.
   await vacateRole(tools, disk, { object, role: 'holder' }, claim);
@@ -46,7 +46,7 @@ export async function vacate(tools: CephTools, disk: Disk, claim: Claim): Promis
 }
 
 /** Ensures that no live move's target has the disk open. Returns the lock of the member that holds the disk. */
-export async function vacateJoiner(tools: CephTools, disk: Disk, former?: DiskLock): Promise<DiskLock> {
+export async function ensureNoMoveTarget(tools: CephTools, disk: Disk, former?: DiskLock): Promise<DiskLock> {
   const object = await findHeader(tools, disk);
   await vacateRole(tools, disk, { object, role: 'joiner' }, { isTakeover: false, former });
   const holder = await findHolder(tools, object, 'holder');

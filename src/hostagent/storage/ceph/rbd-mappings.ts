@@ -17,8 +17,8 @@ import {
   promote,
   releaseLock,
   takeLock,
-  vacate,
-  vacateJoiner,
+  ensureNoLockHolder,
+  ensureNoMoveTarget,
   type DiskLock,
 } from './rbd-lock.ts';
 import { userspaceClient } from './userspace-client.ts';
@@ -61,14 +61,14 @@ export class RbdMappings {
     // A disk still being created (a draft) needs no lock: it is named after its member, and no other member touches it.
     const object = disk.name.startsWith(draftPrefix)
       ? undefined
-      : await vacate(tools, disk, { isTakeover, former: known?.lock });
+      : await ensureNoLockHolder(tools, disk, { isTakeover, former: known?.lock });
     return this.#withUndo(tools, disk, () => this.#open(tools, disk, object));
   }
 
   /** Always uses a new client, because one from an earlier move may have been fenced. */
   async join(tools: CephTools, disk: Disk): Promise<string> {
     await this.unmap(tools, disk);
-    const holder = await vacateJoiner(tools, disk);
+    const holder = await ensureNoMoveTarget(tools, disk);
     return this.#withUndo(tools, disk, async () => {
       const device = await this.#open(tools, disk, holder.object, holder);
       // Fail if the holder has changed: a member that mapped the disk meanwhile did not see this member's joiner lock.

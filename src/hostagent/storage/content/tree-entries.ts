@@ -11,7 +11,7 @@ export const draftPrefix = '.new-';
 export const pendingRemovalPrefix = '.old-';
 export const imagePrefix = 'image@';
 const digestPrefix = 'sha256:';
-const tidyMs = 10_000;
+const cleanupMs = 10_000;
 
 export function nameImage(digest: string): string {
   return imagePrefix + digest.slice(digestPrefix.length);
@@ -82,7 +82,7 @@ export async function withDraft(
   if (entries.includes(`${draftPrefix}${name}`)) await trees.remove(draft, signal);
   await withRevert(async (revert) => {
     // The cleanup has a short timeout, because it fails on a hung disk anyway. The directory is then removed as a leftover.
-    revert.add(() => trees.remove(draft, AbortSignal.timeout(tidyMs)));
+    revert.add(() => trees.remove(draft, AbortSignal.timeout(cleanupMs)));
     await work(draft);
   });
 }

@@ -3,13 +3,20 @@ import type { Cloning, Disk } from '../block/block-devices.ts';
 import { nameRawDisk } from '../raw/raw-device.ts';
 import { nameDraft, nameSuccessor, subjectOf } from './disk-names.ts';
 import { flush, unmount, unmountForRemoval } from './mounts.ts';
-import { findDisk, directoryOf, look, withoutCancellation, type PoolWork, type Turn } from './pool-work.ts';
+import {
+  findDisk,
+  directoryOf,
+  look,
+  withoutCancellation,
+  type PoolWork,
+  type ExclusiveWork,
+} from './pool-work.ts';
 
 /** Serializes the tasks on a volume or an image, and first finishes any interrupted replacement of its disk. */
 export function withVolumeLock<T>(
   work: PoolWork,
   subject: string,
-  task: (turn: Turn) => Promise<T>,
+  task: (turn: ExclusiveWork) => Promise<T>,
 ): Promise<T> {
   return withVolumeLockOnly(work, subject, async (turn) =>
     task((await succeed(turn, subject)) ? await look(work) : turn),
@@ -24,14 +31,14 @@ export function withVolumeLock<T>(
 export function withVolumeLockOnly<T>(
   work: PoolWork,
   subject: string,
-  task: (turn: Turn) => Promise<T>,
+  task: (turn: ExclusiveWork) => Promise<T>,
 ): Promise<T> {
   return work.turns.take(directoryOf(work, subject), work.signal, async () => task(await look(work)));
 }
 
 /** Builds a disk under a temporary name (a draft), then renames it to `name`, replacing any disk of that name. */
 export async function withDraft(
-  turn: Turn,
+  turn: ExclusiveWork,
   name: string,
   make: (draft: string) => Promise<Disk>,
 ): Promise<void> {
@@ -43,7 +50,7 @@ export async function withDraft(
   });
 }
 
-export async function place(turn: Turn, draft: Disk, name: string): Promise<void> {
+export async function place(turn: ExclusiveWork, draft: Disk, name: string): Promise<void> {
   const former = findDisk(turn, name);
   const { keepAs } = turn;
   await unmount(turn, draft.name, draft);
@@ -67,7 +74,12 @@ export async function place(turn: Turn, draft: Disk, name: string): Promise<void
 }
 
 /** Creates an unchanged clone with this name. A backend with atomic clones needs no draft for it. */
-export async function placeClone(turn: Turn, from: Disk, name: string, how?: Cloning): Promise<void> {
+export async function placeClone(
+  turn: ExclusiveWork,
+  from: Disk,
+  name: string,
+  how?: Cloning,
+): Promise<void> {
   const isTaken = findDisk(turn, name) !== undefined;
   const next = isTaken ? nameSuccessor(name) : name;
   const hasRawDisk = (from.raw ?? findDisk(turn, nameRawDisk(next))) !== undefined;
@@ -85,7 +97,7 @@ export async function placeClone(turn: Turn, from: Disk, name: string, how?: Clo
 }
 
 /** Replaces the volume with its successor, the complete disk that waits for its name. Returns false if there is no successor. */
-async function succeed(turn: Turn, volume: string): Promise<boolean> {
+async function succeed(turn: ExclusiveWork, volume: string): Promise<boolean> {
   const successor = findDisk(turn, nameSuccessor(volume));
   if (successor === undefined) return false;
   await discard(turn, volume);
@@ -94,7 +106,7 @@ async function succeed(turn: Turn, volume: string): Promise<boolean> {
 }
 
 /** Succeeds if the disk does not exist. */
-export async function discard(turn: Turn, name: string): Promise<void> {
+export async function discard(turn: ExclusiveWork, name: string): Promise<void> {
   await unmountForRemoval(turn, name);
   const disk = findDisk(turn, name);
   if (disk !== undefined) await turn.fileSystems.remove(turn.pool, disk, turn.signal);

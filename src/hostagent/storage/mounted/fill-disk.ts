@@ -25,7 +25,7 @@ import {
   withoutCancellation,
   requireDisk,
   type PoolWork,
-  type Turn,
+  type ExclusiveWork,
 } from './pool-work.ts';
 
 /** The fields have the same meaning as in `VolumeSpec`. */
@@ -49,7 +49,12 @@ const copyScript = `
 exec find "$1/rootfs" -mindepth 1 -maxdepth 1 ! -name ${machineDiskFile} -exec cp -a -t "$2/rootfs" -- {} +
 `;
 
-export async function fillDisk(turn: Turn, name: string, from: VolumeOrigin, wanted: Shape): Promise<Disk> {
+export async function fillDisk(
+  turn: ExclusiveWork,
+  name: string,
+  from: VolumeOrigin,
+  wanted: Shape,
+): Promise<Disk> {
   const shape = { ...wanted, disk: wanted.disk && ((await canHoldRawDisks(turn)) ? wanted.disk : undefined) };
   if (from.kind === 'nothing') return unpack(turn, name, undefined, shape);
   if (from.kind === 'image') {
@@ -131,7 +136,12 @@ function requireCounted(
   if (diskBytes > roundRawBytes(maxBytes)) throw exceedsRawLimit(diskBytes);
 }
 
-async function unpack(turn: Turn, name: string, image: VolumeImage | undefined, shape: Shape): Promise<Disk> {
+async function unpack(
+  turn: ExclusiveWork,
+  name: string,
+  image: VolumeImage | undefined,
+  shape: Shape,
+): Promise<Disk> {
   const { disk: space } = shape;
   if (space === undefined) return unpackFiles(turn, name, image, shape);
   if (image === undefined) return markOwner(turn, await createRaw(turn, name, space), shape);
@@ -188,7 +198,7 @@ async function unpackFiles(
 /**
  * Returns the cached disk of an image that volumes are cloned from, or undefined if this volume should be unpacked directly.
  */
-async function findKept(turn: Turn, from: ImageOrigin, shape: Shape): Promise<Disk | undefined> {
+async function findKept(turn: ExclusiveWork, from: ImageOrigin, shape: Shape): Promise<Disk | undefined> {
   const { sizeBytes } = shape;
   const isRaw = shape.disk !== undefined;
   const { fileSystems, pool } = turn;
@@ -219,7 +229,12 @@ async function findKept(turn: Turn, from: ImageOrigin, shape: Shape): Promise<Di
   }
 }
 
-async function keep(turn: Turn, name: string, image: VolumeImage, isRaw: boolean): Promise<Disk | undefined> {
+async function keep(
+  turn: ExclusiveWork,
+  name: string,
+  image: VolumeImage,
+  isRaw: boolean,
+): Promise<Disk | undefined> {
   const found = findDisk(turn, name);
   if (found === undefined || (isRaw && found.raw === undefined)) {
     const shape = isRaw ? { disk: { diskBytes: 0 } } : {};

@@ -11,7 +11,14 @@ import { withRawDisks } from '../raw/pair-disks.ts';
 import { exposeRawDevice } from '../raw/raw-device.ts';
 import { withVolumeLock, withVolumeLockOnly } from './drafts.ts';
 import { closePool, deletePool, observePool, removeLeftovers } from './pool-steps.ts';
-import { directoryOf, look, requireDisk, type MountedTools, type PoolWork, type Turn } from './pool-work.ts';
+import {
+  directoryOf,
+  look,
+  requireDisk,
+  type MountedTools,
+  type PoolWork,
+  type ExclusiveWork,
+} from './pool-work.ts';
 import { receiveDisk } from './receive-disk.ts';
 import { findPackingRights, packDisk, sendDisk } from './send-disk.ts';
 import { ensureSpace } from './sizes.ts';
@@ -100,7 +107,7 @@ async function capture(
 }
 
 /** Opens a volume's raw disk on the target of a live move. The file system is not mapped, because the source has it mounted. */
-async function joinVolume(turn: Turn, volume: string): Promise<string> {
+async function joinVolume(turn: ExclusiveWork, volume: string): Promise<string> {
   const { files, fileSystems, ids, pool, signal } = turn;
   const { raw } = requireDisk(turn, volume);
   if (raw === undefined || fileSystems.join === undefined)

@@ -9,7 +9,7 @@ import { findRawDevice, hideRawDevice, isRawDisk, withholdRawDevice } from '../r
 import { mapRawDisk, requireComplete, requireRawIdle, unmapRawDisk } from '../raw/raw-disks.ts';
 import { readMounts } from '../../../base/read-mounts.ts';
 import { subjectOf } from './disk-names.ts';
-import { findDisk, directoryOf, requireDisk, type PoolWork, type Turn } from './pool-work.ts';
+import { findDisk, directoryOf, requireDisk, type PoolWork, type ExclusiveWork } from './pool-work.ts';
 
 export const flushMs = 10 * 60_000;
 
@@ -67,7 +67,7 @@ export async function mountAsOwn(
 }
 
 export async function attach(
-  turn: Turn,
+  turn: ExclusiveWork,
   volume: string,
   how?: { readonly isTakeover?: boolean },
 ): Promise<string> {
@@ -83,17 +83,17 @@ export async function flush(work: PoolWork, name: string): Promise<void> {
 }
 
 /** Succeeds if the disk is not mounted, or is no longer in the pool. */
-export function unmount(turn: Turn, name: string, disk = findDisk(turn, name)): Promise<void> {
+export function unmount(turn: ExclusiveWork, name: string, disk = findDisk(turn, name)): Promise<void> {
   return release(turn, name, disk, 'unmap');
 }
 
 /** Like `unmount`, but leaves the disk mapped if its removal unmaps it anyway. */
-export function unmountForRemoval(turn: Turn, name: string): Promise<void> {
+export function unmountForRemoval(turn: ExclusiveWork, name: string): Promise<void> {
   return release(turn, name, findDisk(turn, name), 'requireUnused');
 }
 
 async function release(
-  turn: Turn,
+  turn: ExclusiveWork,
   name: string,
   disk: Disk | undefined,
   last: 'requireUnused' | 'unmap',

@@ -7,7 +7,7 @@ import { ownerOfRawDisk } from '../raw/raw-device.ts';
 import { nameDraft, nameScratch, nameSuccessor, subjectOf } from './disk-names.ts';
 import { discard, withVolumeLockOnly } from './drafts.ts';
 import { listHeld, listMounted, removeDirectory, unmount } from './mounts.ts';
-import { directoryOf, type PoolWork, type Turn } from './pool-work.ts';
+import { directoryOf, type PoolWork, type ExclusiveWork } from './pool-work.ts';
 
 export async function observePool(work: PoolWork, freshness?: Freshness): Promise<PoolObservation> {
   const { attached, fileSystems, pool, signal } = work;
@@ -56,7 +56,7 @@ export async function removeLeftovers(work: PoolWork): Promise<void> {
 }
 
 /** Returns the idle volumes and images for which this member has left an unfinished disk or a mount. */
-async function findUntidy(turn: Turn): Promise<readonly string[]> {
+async function findUntidy(turn: ExclusiveWork): Promise<readonly string[]> {
   const drafts = turn.disks
     .map(({ name }) => name)
     .filter((name) => name.startsWith(nameDraft(turn.pool, '')));
@@ -89,12 +89,12 @@ export async function deletePool(work: PoolWork): Promise<void> {
   await fileSystems.apply(pool, { action: 'deletePool' }, signal);
 }
 
-async function listOwn({ fileSystems, pool, signal }: PoolWork): Promise<Turn['disks']> {
+async function listOwn({ fileSystems, pool, signal }: PoolWork): Promise<ExclusiveWork['disks']> {
   const { mark, disks } = await fileSystems.list(pool, signal);
   return mark === pool.uid ? disks : [];
 }
 
-async function letGo(turn: Turn): Promise<void> {
+async function letGo(turn: ExclusiveWork): Promise<void> {
   for (const name of await listHeld(turn)) await unmount(turn, name);
   await removeDirectory(directoryOf(turn));
   // A failure to remove the parent directory is ignored, because the backend may keep its own files there.

@@ -31,11 +31,11 @@ export interface PoolWork extends MountedTools {
 }
 
 /** Exclusive access to one volume or image, with the pool's listing from when that access began. */
-export interface Turn extends PoolWork {
+export interface ExclusiveWork extends PoolWork {
   readonly disks: readonly Disk[];
 }
 
-const tidyMs = 60_000;
+const cleanupMs = 60_000;
 
 export function directoryOf({ directory, pool }: PoolWork, name = ''): string {
   return join(directory, pool.name, volumesDirectory, name);
@@ -43,22 +43,22 @@ export function directoryOf({ directory, pool }: PoolWork, name = ''): string {
 
 /** Replaces the signal, for work that must finish even if the call was cancelled. */
 export function withoutCancellation<Work extends PoolWork>(work: Work): Work {
-  return { ...work, signal: AbortSignal.timeout(tidyMs) };
+  return { ...work, signal: AbortSignal.timeout(cleanupMs) };
 }
 
 /** Lists the pool. Throws if the location holds another pool, or the pool's disk is absent. */
-export async function look(work: PoolWork): Promise<Turn> {
+export async function look(work: PoolWork): Promise<ExclusiveWork> {
   const { fileSystems, pool, signal } = work;
   const { mark, disks } = await fileSystems.list(pool, signal, 'recent');
   if (mark === pool.uid) return { ...work, disks };
   throw new HostError('NotFound', `looking for pool ${pool.name}: it is not at ${pool.source}`);
 }
 
-export function findDisk({ disks }: Turn, name: string): Disk | undefined {
+export function findDisk({ disks }: ExclusiveWork, name: string): Disk | undefined {
   return disks.find((disk) => disk.name === name);
 }
 
-export function requireDisk(turn: Turn, name: string): Disk {
+export function requireDisk(turn: ExclusiveWork, name: string): Disk {
   const disk = findDisk(turn, name);
   if (disk !== undefined) return disk;
   throw new HostError('NotFound', `looking for ${name}: it is not in pool ${turn.pool.name}`);

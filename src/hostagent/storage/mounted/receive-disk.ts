@@ -31,11 +31,11 @@ import { formatWithRawDisk, type DiskStreams, type StreamPart } from './disk-str
 import { clone, discard, place, withDraft } from './drafts.ts';
 import { allowanceOfShape, createEmpty, createRaw, markOwner } from './fill-disk.ts';
 import { attach, mount, unmount } from './mounts.ts';
-import { directoryOf, findDisk, look, requireDisk, type Turn } from './pool-work.ts';
+import { directoryOf, findDisk, look, requireDisk, type ExclusiveWork } from './pool-work.ts';
 import { readShape } from './sizes.ts';
 
 /** Receives the missing snapshots, and then the volume. Each gets its name only when it is complete. */
-export async function receiveDisk(turn: Turn, asked: Reception): Promise<void> {
+export async function receiveDisk(turn: ExclusiveWork, asked: Reception): Promise<void> {
   const reception = { ...asked, disk: await chooseRawSpace(turn, asked) };
   const { volume, offer, isChanging, disk: space } = reception;
   for (const [index, snapshot] of offer.snapshots.entries()) {
@@ -61,12 +61,19 @@ export async function receiveDisk(turn: Turn, asked: Reception): Promise<void> {
 }
 
 /** Returns undefined if the volume should not have a raw disk here. */
-async function chooseRawSpace(turn: Turn, { disk, offer }: Reception): Promise<DiskSpace | undefined> {
+async function chooseRawSpace(
+  turn: ExclusiveWork,
+  { disk, offer }: Reception,
+): Promise<DiskSpace | undefined> {
   if (disk === undefined || offer.hasDisk !== true || !(await canHoldRawDisks(turn))) return undefined;
   return { ...disk, diskBytes: offer.rawBytes ?? offer.fileBytes ?? disk.diskBytes };
 }
 
-async function receivePart(turn: Turn, reception: Reception, snapshot: string | undefined): Promise<void> {
+async function receivePart(
+  turn: ExclusiveWork,
+  reception: Reception,
+  snapshot: string | undefined,
+): Promise<void> {
   const { files, idMap, sessions, signal } = turn;
   const { volume, offer, isChanging, sizeBytes = offer.sizeBytes } = reception;
   const name = snapshot === undefined ? volume : nameSnapshot({ volume, snapshot });
@@ -80,7 +87,7 @@ async function receivePart(turn: Turn, reception: Reception, snapshot: string | 
     const found = findDisk(turn, entry);
     return (found?.raw === undefined) === (reception.disk === undefined) ? found : undefined;
   };
-  const create = (work: Turn, draft: string): Promise<Disk> =>
+  const create = (work: ExclusiveWork, draft: string): Promise<Disk> =>
     reception.disk === undefined
       ? createEmpty(work, draft, sizeBytes)
       : createRaw(work, draft, reception.disk);
@@ -118,7 +125,7 @@ async function receivePart(turn: Turn, reception: Reception, snapshot: string | 
  * A disk's length is known only at the end of a transfer. A raw disk is then resized, and what did not fit is fetched again.
  */
 async function receiveFitting(
-  turn: Turn,
+  turn: ExclusiveWork,
   { name, raw }: Disk,
   receive: (isRepeated: boolean) => Promise<void>,
   maxBytes = Infinity,
@@ -141,7 +148,7 @@ async function receiveFitting(
 
 /** Receives a snapshot from another cluster. It starts as a clone of its volume, so it can be no larger than the volume. */
 export async function receiveForeignDisk(
-  turn: Turn,
+  turn: ExclusiveWork,
   volume: string,
   name: string,
   from: ForeignOrigin,
@@ -173,7 +180,7 @@ export async function receiveForeignDisk(
 }
 
 async function receiveByStream(
-  turn: Turn,
+  turn: ExclusiveWork,
   streams: DiskStreams,
   name: string,
   part: Reception & StreamPart,
@@ -204,7 +211,12 @@ async function receiveByStream(
   await turn.fileSystems.rename(turn.pool, requireDisk(now, arriving), kept, turn.signal);
 }
 
-function receiveRawStream(turn: Turn, streams: DiskStreams, draft: string, part: StreamPart): Promise<Disk> {
+function receiveRawStream(
+  turn: ExclusiveWork,
+  streams: DiskStreams,
+  draft: string,
+  part: StreamPart,
+): Promise<Disk> {
   const source: VolumeSource = (call, ...rest) =>
     part.source(call.kind === 'stream' ? { ...call, isRaw: true } : call, ...rest);
   return streams.receive(
@@ -217,10 +229,10 @@ function receiveRawStream(turn: Turn, streams: DiskStreams, draft: string, part:
 
 /** Starts from a clone of the existing disk, if there is one, because most of its data is still current. */
 async function begin(
-  turn: Turn,
+  turn: ExclusiveWork,
   name: string,
   earlier: Disk | undefined,
-  create: (turn: Turn, draft: string) => Promise<Disk>,
+  create: (turn: ExclusiveWork, draft: string) => Promise<Disk>,
 ): Promise<Disk> {
   const arriving = nameArriving(name);
   // Discard what an earlier pass has received, because it has the wrong layout (raw disk or file).
@@ -233,7 +245,7 @@ async function begin(
 }
 
 /** Doubles the disk: a volume without a limit does not report its size, and a changed file briefly exists twice. */
-async function enlarge(turn: Turn, disk: Disk): Promise<boolean> {
+async function enlarge(turn: ExclusiveWork, disk: Disk): Promise<boolean> {
   const { fileSystems, pool, signal } = turn;
   const { capacity } = fileSystems;
   if (capacity.kind !== 'sizes') return false;

@@ -24,7 +24,13 @@ import { subjectOf } from './disk-names.ts';
 import { formatWithRawDisk, type StreamCall } from './disk-streams.ts';
 import { discard, withVolumeLock, withVolumeLockOnly } from './drafts.ts';
 import { flush, listMounted, mountAsOwn, unmount } from './mounts.ts';
-import { directoryOf, withoutCancellation, requireDisk, type PoolWork, type Turn } from './pool-work.ts';
+import {
+  directoryOf,
+  withoutCancellation,
+  requireDisk,
+  type PoolWork,
+  type ExclusiveWork,
+} from './pool-work.ts';
 import { readShape } from './sizes.ts';
 
 /** Sends the volume as files, which every driver can receive, or as the backend's native stream. */
@@ -37,14 +43,14 @@ export async function* sendDisk(work: PoolWork, { volume, call, input }: Sending
     yield* readCommand(sessions, await describeStream(work, name, call), signal);
     return;
   }
-  await using read = await borrow(work, name);
+  await using read = await mountForReading(work, name);
   if (call.kind === 'offer') yield Buffer.from(JSON.stringify(await makeOffer(read.turn, volume)));
   else yield* answerFilesCall(work, { pool: work.pool, directory: read.directory, call, input }, signal);
 }
 
 /** Returns the privileges that packing needs. Separate from `packDisk`, whose errors reach the client without their message. */
 export async function findPackingRights(work: PoolWork, snapshot: SnapshotRef): Promise<Rights> {
-  await using read = await borrow(work, nameSnapshot(snapshot));
+  await using read = await mountForReading(work, nameSnapshot(snapshot));
   return rightsFor(
     await auditTree(work.files, await readOwned(work, read.directory, work.signal), work.signal),
   );
@@ -56,7 +62,7 @@ export async function* packDisk(
   rights: Rights,
   packing: Packing | undefined,
 ): AsyncGenerator<Buffer> {
-  await using read = await borrow(work, nameSnapshot(snapshot));
+  await using read = await mountForReading(work, nameSnapshot(snapshot));
   const tree = addReadPrivileges(await readOwned(work, read.directory, work.signal), rights);
   const device = await findRawDevice(join(read.directory, 'rootfs'));
   const files = await packTree(work.sessions, tree, work.signal, packing, device && machineDiskFile);
@@ -87,7 +93,7 @@ async function dropSent(work: PoolWork, volume: string, tag: string): Promise<vo
   });
 }
 
-async function makeOffer(turn: Turn, volume: string): Promise<VolumeOffer> {
+async function makeOffer(turn: ExclusiveWork, volume: string): Promise<VolumeOffer> {
   const snapshots = turn.disks
     .flatMap(({ name }) => parseSnapshot(name) ?? [])
     .filter((one) => one.volume === volume);
@@ -105,7 +111,7 @@ async function makeOffer(turn: Turn, volume: string): Promise<VolumeOffer> {
 }
 
 /** Streams keep the layout, so a volume whose snapshots mix raw disks and files is sent as files. */
-function chooseFormat(turn: Turn, names: readonly string[]): string | undefined {
+function chooseFormat(turn: ExclusiveWork, names: readonly string[]): string | undefined {
   const { streams } = turn.fileSystems;
   const rawCount = names.filter((name) => requireDisk(turn, name).raw !== undefined).length;
   if (streams === undefined || rawCount === 0) return streams?.format;
@@ -113,13 +119,13 @@ function chooseFormat(turn: Turn, names: readonly string[]): string | undefined 
 }
 
 /** Mounts a disk for reading. If it was not mounted before, it is unmounted when its last reader is done. */
-export function borrow(
+export function mountForReading(
   work: PoolWork,
   name: string,
-): Promise<AsyncDisposable & { readonly directory: string; readonly turn: Turn }> {
+): Promise<AsyncDisposable & { readonly directory: string; readonly turn: ExclusiveWork }> {
   const { attached, readers } = work;
   const directory = directoryOf(work, name);
-  async function giveBack(): Promise<void> {
+  async function releaseDisk(): Promise<void> {
     const others = (readers.get(directory) ?? 1) - 1;
     if (others > 0) readers.set(directory, others);
     else readers.delete(directory);
@@ -133,7 +139,7 @@ export function borrow(
       name === subjectOf(name) && !readers.has(directory) && (await listMounted(turn)).has(name);
     await mountAsOwn(turn, requireDisk(turn, name));
     if (!isInUse) readers.set(directory, (readers.get(directory) ?? 0) + 1);
-    return { directory, turn, [Symbol.asyncDispose]: isInUse ? () => Promise.resolve() : giveBack };
+    return { directory, turn, [Symbol.asyncDispose]: isInUse ? () => Promise.resolve() : releaseDisk };
   });
 }
 

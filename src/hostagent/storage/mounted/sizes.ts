@@ -10,7 +10,7 @@ import { clone, withDraft } from './drafts.ts';
 import type { FixedSizes } from './file-systems.ts';
 import type { Shape } from './fill-disk.ts';
 import { attach, unmount } from './mounts.ts';
-import { findDisk, directoryOf, look, requireDisk, type PoolWork, type Turn } from './pool-work.ts';
+import { findDisk, directoryOf, look, requireDisk, type PoolWork, type ExclusiveWork } from './pool-work.ts';
 import { nameSuccessor } from './disk-names.ts';
 
 /** Measures a disk, which must be mounted. */
@@ -34,7 +34,11 @@ export async function readShape(work: PoolWork, disk: Disk): Promise<Required<Sh
 }
 
 /** A backend with fixed sizes keeps the current size if none is requested. */
-export async function limitVolume(turn: Turn, name: string, sizeBytes: number | undefined): Promise<void> {
+export async function limitVolume(
+  turn: ExclusiveWork,
+  name: string,
+  sizeBytes: number | undefined,
+): Promise<void> {
   const {
     fileSystems: { capacity },
     pool,
@@ -49,7 +53,7 @@ export async function limitVolume(turn: Turn, name: string, sizeBytes: number | 
 
 /** Resizes an attached volume. If that is impossible while it is mounted, a copy is resized and then replaces it. */
 async function resize(
-  turn: Turn,
+  turn: ExclusiveWork,
   capacity: FixedSizes,
   disk: Disk,
   choose: (hadBytes: number) => number,
@@ -81,7 +85,7 @@ async function resize(
 }
 
 /** Grows the volume to fit `wanted`, and returns its directory. Throws if its disk file needs more: no quota counted that. */
-export async function ensureSpace(turn: Turn, name: string, wanted: DiskSpace): Promise<string> {
+export async function ensureSpace(turn: ExclusiveWork, name: string, wanted: DiskSpace): Promise<string> {
   const {
     files,
     fileSystems: { capacity },

@@ -1,10 +1,10 @@
 import { parseSnapshot } from '../content/tree-entries.ts';
 import { type DiskUsage, sumUsage } from '../disk-usage.ts';
 import { waitForRelease } from '../release-space.ts';
-import { type PoolWork, type Turn, requireDisk } from './pool-work.ts';
+import { type PoolWork, type ExclusiveWork, requireDisk } from './pool-work.ts';
 
 /** See `StorageDriver.measureVolume`. */
-export async function measureVolume(turn: Turn, volume: string): Promise<number> {
+export async function measureVolume(turn: ExclusiveWork, volume: string): Promise<number> {
   const { disks, fileSystems, pool, signal } = turn;
   const parts: DiskUsage[] = [];
   const snapshots = disks.filter(({ name }) => parseSnapshot(name)?.volume === volume);

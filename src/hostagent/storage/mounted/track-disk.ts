@@ -7,8 +7,8 @@ import { readOwned } from '../content/tree-owners.ts';
 import type { SnapshotRef } from '../driver.ts';
 import { findRawDevice } from '../raw/raw-device.ts';
 import type { TrackedSnapshot } from '../tracked-snapshot.ts';
-import { findDisk, look, requireDisk, type PoolWork, type Turn } from './pool-work.ts';
-import { borrow } from './send-disk.ts';
+import { findDisk, look, requireDisk, type PoolWork, type ExclusiveWork } from './pool-work.ts';
+import { mountForReading } from './send-disk.ts';
 
 /** See `Cloning.mark`. */
 export function nameMark({ snapshot }: SnapshotRef): string {
@@ -27,7 +27,7 @@ export async function openTrackedDisk(
   const disk = requireDisk(turn, nameSnapshot(place));
   const snapshot = { ...(disk.raw ?? disk), mark: nameMark(place) };
   await using stack = new AsyncDisposableStack();
-  const { directory } = stack.use(await borrow(work, disk.name));
+  const { directory } = stack.use(await mountForReading(work, disk.name));
   if ((await readOwned(work, directory, signal)).storedAs !== 0) return undefined;
   const rootfs = join(directory, 'rootfs');
   const device = await findRawDevice(rootfs);
@@ -43,7 +43,7 @@ export async function openTrackedDisk(
   };
 }
 
-export function findTracker(turn: Turn, volume: string): ChangeTracker | undefined {
+export function findTracker(turn: ExclusiveWork, volume: string): ChangeTracker | undefined {
   const disk = findDisk(turn, volume);
   return disk && turn.fileSystems.trackChanges?.(turn.pool, disk.raw ?? disk, turn.signal);
 }

@@ -10,7 +10,7 @@ import { subjectOf } from './disk-names.ts';
 import { clone, discard, withVolumeLock, withVolumeLockOnly, placeClone, withDraft } from './drafts.ts';
 import { fillDisk } from './fill-disk.ts';
 import { attach, listHeld, mountAsOwn, unmount, flush } from './mounts.ts';
-import { findDisk, requireDisk, type PoolWork, type Turn } from './pool-work.ts';
+import { findDisk, requireDisk, type PoolWork, type ExclusiveWork } from './pool-work.ts';
 import { receiveForeignDisk } from './receive-disk.ts';
 import { limitVolume, ensureSpace, readShape } from './sizes.ts';
 import { findTracker, nameMark } from './track-disk.ts';
@@ -37,7 +37,7 @@ function subjectOfStep(step: VolumeStep): string {
   return 'name' in step ? step.name : step.volume;
 }
 
-async function apply(turn: Turn, name: string, step: VolumeStep): Promise<void> {
+async function apply(turn: ExclusiveWork, name: string, step: VolumeStep): Promise<void> {
   switch (step.action) {
     case 'createVolume':
       if (findDisk(turn, name) !== undefined) return;
@@ -80,7 +80,7 @@ async function apply(turn: Turn, name: string, step: VolumeStep): Promise<void> 
   }
 }
 
-async function growDisk(turn: Turn, name: string, sizeBytes: number): Promise<void> {
+async function growDisk(turn: ExclusiveWork, name: string, sizeBytes: number): Promise<void> {
   const { raw } = requireDisk(turn, name);
   if (raw === undefined) {
     const directory = await ensureSpace(turn, name, { diskBytes: sizeBytes });
@@ -91,12 +91,12 @@ async function growDisk(turn: Turn, name: string, sizeBytes: number): Promise<vo
 }
 
 /** Also removes a raw disk that an interrupted rename has left under this name. */
-async function discardAll(turn: Turn, name: string): Promise<void> {
+async function discardAll(turn: ExclusiveWork, name: string): Promise<void> {
   await discard(turn, name);
   if (findDisk(turn, nameRawDisk(name)) !== undefined) await discard(turn, nameRawDisk(name));
 }
 
-async function restore(turn: Turn, snapshot: string, volume: string): Promise<void> {
+async function restore(turn: ExclusiveWork, snapshot: string, volume: string): Promise<void> {
   const origin = requireDisk(turn, snapshot);
   const replaced = findDisk(turn, volume);
   if (replaced !== undefined && replaced.raw === undefined) return placeClone(turn, origin, volume);
@@ -109,7 +109,7 @@ async function restore(turn: Turn, snapshot: string, volume: string): Promise<vo
 }
 
 async function createSnapshot(
-  turn: Turn,
+  turn: ExclusiveWork,
   step: Extract<StorageStep, { action: 'createSnapshot' }>,
 ): Promise<void> {
   const name = nameSnapshot(step);
@@ -121,20 +121,25 @@ async function createSnapshot(
     : fillLike(turn, step.volume, name, step.from));
 }
 
-async function fillLike(turn: Turn, volume: string, name: string, from: VolumeOrigin): Promise<void> {
+async function fillLike(
+  turn: ExclusiveWork,
+  volume: string,
+  name: string,
+  from: VolumeOrigin,
+): Promise<void> {
   await attach(turn, volume);
   const shape = await readShape(turn, requireDisk(turn, volume));
   await withDraft(turn, name, (draft) => fillDisk(turn, draft, from, shape));
 }
 
-async function detach(turn: Turn, volume: string): Promise<void> {
+async function detach(turn: ExclusiveWork, volume: string): Promise<void> {
   const held = (await listHeld(turn)).filter((name) => subjectOf(name) === volume);
   for (const name of new Set([volume, ...held])) await unmount(turn, name);
 }
 
 /** A raw disk is sent as a stream of its own, and so has its own tag. */
 async function keepBase(
-  turn: Turn,
+  turn: ExclusiveWork,
   { volume, to }: Extract<StorageStep, { action: 'keepBase' }>,
 ): Promise<void> {
   const names = turn.disks.map(({ name }) => name);
@@ -151,7 +156,7 @@ async function keepBase(
 
 /** The volume is renamed last, so its new name proves that the snapshots are renamed too. */
 async function rename(
-  turn: Turn,
+  turn: ExclusiveWork,
   { volume, to, leavesSnapshots = false }: Extract<StorageStep, { action: 'renameVolume' }>,
 ): Promise<void> {
   const { disks, fileSystems, ids, pool, signal } = turn;
@@ -176,7 +181,7 @@ async function rename(
  * The volume is deleted first: if it is in use, that fails before anything is lost. Remaining snapshots are
  * listed without it.
  */
-async function deleteVolume(turn: Turn, volume: string): Promise<void> {
+async function deleteVolume(turn: ExclusiveWork, volume: string): Promise<void> {
   const names = turn.disks
     .map(({ name }) => name)
     .filter((name) => subjectOf(ownerOfRawDisk(name) ?? name) === volume);

@@ -91,6 +91,6 @@ export function listAncestors(datasets: readonly Dataset[], path: string): reado
 }
 
 /** Snapshots get random names too, because a promotion can move any of them to any other disk. */
-export function drawId(): string {
+export function createRandomId(): string {
   return randomBytes(8).toString('hex');
 }

@@ -11,7 +11,7 @@ import { nameSuccessor } from '../mounted/disk-names.ts';
 import { isRawDisk } from '../raw/raw-device.ts';
 import {
   pendingRemovalName,
-  drawId,
+  createRandomId,
   isSnapshot,
   listDatasets,
   nameProperty,
@@ -65,7 +65,7 @@ export async function listDisks(work: DiskWork, freshness: Freshness = 'current'
 }
 
 export async function createDisk(work: DiskWork, name: string, how: readonly string[] = []): Promise<Disk> {
-  const id = `${topOf(work.pool)}/${drawId()}`;
+  const id = `${topOf(work.pool)}/${createRandomId()}`;
   await changeDataset(work, 'create', ...how, ...listProperties(name), id);
   return { name, id };
 }
@@ -91,7 +91,7 @@ export function cloneDisk(work: DiskWork, from: Disk, name: string, how?: Clonin
  */
 function chooseId(datasets: readonly Dataset[], name: string): string {
   const replaced = datasets.find((one) => !isSnapshot(one) && nameSuccessor(one.disk ?? '') === name);
-  return replaced === undefined ? drawId() : sha256Hex(replaced.path).slice(0, 16);
+  return replaced === undefined ? createRandomId() : sha256Hex(replaced.path).slice(0, 16);
 }
 
 /**
@@ -101,7 +101,7 @@ function chooseId(datasets: readonly Dataset[], name: string): string {
 export async function takeSnapshot(
   work: DiskWork,
   { id }: Disk,
-  suffix = snapshotKinds.origin + drawId(),
+  suffix = snapshotKinds.origin + createRandomId(),
 ): Promise<string> {
   await changeDataset(work, 'snapshot', id + suffix);
   return id + suffix;
@@ -111,7 +111,7 @@ export async function cloneSnapshot(
   work: DiskWork,
   origin: string,
   name: string,
-  own = drawId(),
+  own = createRandomId(),
 ): Promise<Disk> {
   const id = `${topOf(work.pool)}/${own}`;
   await changeDataset(work, 'clone', ...listProperties(name), origin, id);

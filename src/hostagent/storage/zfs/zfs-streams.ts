@@ -5,7 +5,7 @@ import { nameSent, tagStream } from '../../transfer/transfer-entries.ts';
 import type { Disk } from '../block/block-devices.ts';
 import { subjectOf } from '../mounted/disk-names.ts';
 import type { StreamCall, StreamPart } from '../mounted/disk-streams.ts';
-import { drawId, listAncestors, listDatasets, snapshotKinds, isTransferred } from './datasets.ts';
+import { createRandomId, listAncestors, listDatasets, snapshotKinds, isTransferred } from './datasets.ts';
 import { cloneSnapshot, listProperties, takeSnapshot, type DiskWork } from './zfs-disks.ts';
 import { topOf } from './zfs-tools.ts';
 
@@ -45,7 +45,7 @@ export async function receiveStream(
   const base = datasets.findLast(
     (one) => [volume, ...bases].includes(subjectOf(one.disk ?? '')) && isTransferred(one),
   );
-  const own = drawId();
+  const own = createRandomId();
   const id = `${topOf(work.pool)}/${own}`;
   const origin = base === undefined ? [] : ['-o', `origin=${base.path}`];
   const args = ['receive', '-u', ...origin, ...listProperties(name), id + snapshotKinds.received + own];

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import type { HostDisk } from '../../../../src/api/cluster/host-resources.ts';
 import { validateSetup } from '../../../../src/cli/cloud/validate-setup.ts';
-import { interview } from '../../../../src/cli/cloud/interview.ts';
+import { promptForSetup } from '../../../../src/cli/cloud/prompt-for-setup.ts';
 import { formatPlan, planCloud } from '../../../../src/cli/cloud/plan.ts';
 import { parseCloudPreseed } from '../../../../src/cli/cloud/preseed.ts';
 import type { CloudHost, Survey } from '../../../../src/cli/cloud/survey.ts';
@@ -101,7 +101,7 @@ function answering(answers: Readonly<Record<string, string>>, asked: string[] = 
 describe('cli/cloud: the questions', () => {
   it('suggest the empty, unpartitioned internal disks, and the unused interface', async () => {
     const survey = surveyOf();
-    const desired = await interview(
+    const desired = await promptForSetup(
       answering({ 'IPv4 gateway': '192.0.2.1/24', 'Free uplink addresses': '192.0.2.9-192.0.2.20' }),
       survey,
       true,
@@ -122,7 +122,7 @@ describe('cli/cloud: the questions', () => {
   it('use a bridge as the uplink if no interface is named, in a subnet that no member has', async () => {
     const survey = surveyOf();
     const { changes } = planCloud(
-      await interview(answering({ 'Uplink interface': 'none' }), survey, true),
+      await promptForSetup(answering({ 'Uplink interface': 'none' }), survey, true),
       survey,
     );
     assert.match(
@@ -147,7 +147,7 @@ describe('cli/cloud: the questions', () => {
         buildNetwork('default', { spec: { type: 'ovn' } }),
       ],
     });
-    const plan = evaluate(await interview(answering({}, asked), survey, false), survey);
+    const plan = evaluate(await promptForSetup(answering({}, asked), survey, false), survey);
     assert.deepEqual(
       asked.map((question) => / of b\b/.test(question)),
       [true, true, true],

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { encodeJoinToken } from '../../../../src/api/formats/join-token.ts';
 import type { Prompter } from '../../../../src/cli/init/prompter.ts';
 import { formatPreseed } from '../../../../src/cli/init/format-preseed.ts';
-import { interview, type JoinQuestion } from '../../../../src/cli/init/interview.ts';
-import type { JoinWays } from '../../../../src/cli/init/join-ways.ts';
+import { promptForPlan, type JoinQuestion } from '../../../../src/cli/init/prompt-for-plan.ts';
+import type { JoinLookups } from '../../../../src/cli/init/join-lookups.ts';
 import { parsePreseed } from '../../../../src/cli/init/parse-preseed.ts';
 import { planInit } from '../../../../src/cli/init/plan.ts';
 import type { HostSurvey } from '../../../../src/cli/init/survey-host.ts';
@@ -54,7 +54,7 @@ function scriptedAsker(answers: Readonly<Record<string, string>>) {
 }
 
 const fingerprint = 'ab'.repeat(32);
-const noWays: JoinWays = {
+const noWays: JoinLookups = {
   fetchFingerprint: () => Promise.resolve(fingerprint),
   fetchToken: () => Promise.reject(new Error('not expected')),
   discoverToken: () => Promise.reject(new Error('not expected')),
@@ -63,14 +63,14 @@ const noWays: JoinWays = {
 async function ask(
   answers: Readonly<Record<string, string>>,
   questions: readonly JoinQuestion[] = [],
-  ways: Partial<JoinWays> = {},
+  ways: Partial<JoinLookups> = {},
   survey: Partial<HostSurvey> = {},
 ) {
   const { asker, problems, told } = scriptedAsker(answers);
   const lookUpQuestions = () => Promise.resolve(questions);
   const findListeningProblem = (address: string) =>
     Promise.resolve(address === '192.0.2.9:8443' ? undefined : `this host has no address ${address}`);
-  const preseed = await interview({
+  const preseed = await promptForPlan({
     asker,
     host,
     lookUpQuestions,
@@ -279,7 +279,7 @@ describe('cli/init/interview', () => {
 
   it('lets a host join with the trust password, which goes to nobody before the fingerprint is confirmed', async () => {
     const sent: object[] = [];
-    const fetchToken: JoinWays['fetchToken'] = (request) => {
+    const fetchToken: JoinLookups['fetchToken'] = (request) => {
       sent.push(request);
       return sent.length < 3
         ? Promise.reject(new Error('the cluster rejected this password'))

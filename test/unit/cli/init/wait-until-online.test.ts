@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { waitUntilOnline, type StartupProbe } from '../../../../src/cli/init/carry-out.ts';
+import { waitUntilOnline, type StartupProbe } from '../../../../src/cli/init/apply-init-plan.ts';
 import { FakeClock } from '../../../support/fake-clock.ts';
 
 async function wait(probeAt: (seconds: number) => StartupProbe): Promise<string | undefined> {

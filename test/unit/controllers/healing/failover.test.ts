@@ -6,7 +6,7 @@ import type { FenceDevice } from '../../../../src/api/generated/fence-device.ts'
 import { clusterLinks } from '../../../../src/api/generated/resources.ts';
 import { failoverCondition, heirAnnotation, parseFailoverScope } from '../../../../src/api/link/failover.ts';
 import * as replica from '../../../../src/api/link/replica.ts';
-import { carryOutFailover } from '../../../../src/controllers/healing/take-over.ts';
+import { runFailover } from '../../../../src/controllers/healing/take-over.ts';
 import { createFailoverCheck } from '../../../../src/hostagent/instance/start/failover-check.ts';
 import { reportStarts } from '../../../../src/membership/links/report-failover-scope.ts';
 import { evaluateFailover, type FailoverFacts } from '../../../../src/reconcilers/clusterlink/failover.ts';
@@ -156,7 +156,7 @@ describe('failover: taking over', () => {
       },
     };
     assert.deepEqual(await reportStarts(clusterApi, 'paris', neverAborted), estate);
-    await carryOutFailover(tools, link, evaluateFailover(link, facts), neverAborted);
+    await runFailover(tools, link, evaluateFailover(link, facts), neverAborted);
     const { status } = (await clusterApi.get(clusterLinks, { name: 'paris' })) ?? {};
     const shop = await clusterApi.get(namespaces, { name: 'shop' });
     const heir = shop?.metadata.annotations?.[heirAnnotation] ?? '-';

@@ -41,7 +41,7 @@ const calls: Readonly<Record<string, readonly string[]>> = {
   'hostagent/instance/disk/rebuild-disk.ts': [trash],
   'hostagent/instance/disk/restore-disk.ts': [trash],
   'hostagent/instance/remove-instance.ts': [trash, copy, helper, helper],
-  'hostagent/instance/strays/look-after-strays.ts': ['`muster stray discard`', copy],
+  'hostagent/instance/strays/reconcile-strays.ts': ['`muster stray discard`', copy],
   'hostagent/instance/strays/trash-stray.ts': [trash],
   'hostagent/move/arrive.ts': [copy],
   'hostagent/move/settle-copy.ts': [copy],

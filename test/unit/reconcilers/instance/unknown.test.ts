@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { findCondition } from '../../../../src/api/conditions.ts';
-import { looksKnown, reportUnknown } from '../../../../src/reconcilers/instance/unknown.ts';
+import { showsStaleState, reportUnknown } from '../../../../src/reconcilers/instance/unknown.ts';
 import { buildCondition, buildInstance, buildMember } from '../../../support/build-objects.ts';
 
 const offline = buildMember('b', { status: { conditions: [buildCondition('Online', { status: 'False' })] } });
@@ -17,7 +17,7 @@ describe('reconcilers/instance/unknown', () => {
     it(`${want ? 'marks as Unknown' : 'leaves alone'} ${name}`, () => {
       const instance = buildInstance('web', { status: { member: 'b', state: 'Running', ...known } });
       assert.equal(
-        looksKnown(instance, () => member),
+        showsStaleState(instance, () => member),
         want,
       );
     });
@@ -25,7 +25,7 @@ describe('reconcilers/instance/unknown', () => {
 
   it('leaves alone one that is on no member', () => {
     assert.equal(
-      looksKnown(buildInstance('web'), () => offline),
+      showsStaleState(buildInstance('web'), () => offline),
       false,
     );
   });

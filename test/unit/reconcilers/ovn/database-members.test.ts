@@ -1,9 +1,12 @@
 import assert from 'node:assert/strict';
 import type { Member } from '../../../../src/api/generated/member.ts';
-import { planDatabaseMembers, type Seat } from '../../../../src/reconcilers/ovn/database-members.ts';
+import {
+  planDatabaseMembers,
+  type OvnDatabaseMember,
+} from '../../../../src/reconcilers/ovn/database-members.ts';
 import { buildCondition, buildMember } from '../../../support/build-objects.ts';
 
-const seatOf = (name: string): Seat => ({ member: name, address: `at-${name}`, since: 'then' });
+const seatOf = (name: string): OvnDatabaseMember => ({ member: name, address: `at-${name}`, since: 'then' });
 
 /** A letter, then its traits: `+abc` is part of databases with these servers, `-` offline, `e` evacuated, `v` a voter, `x` lacks the programs. */
 function toMember(word: string): Member {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import type { MemberSpec } from '../../../../src/api/generated/member.ts';
 import type { Network, NetworkSpec } from '../../../../src/api/generated/network.ts';
-import { describeWay, planWays } from '../../../../src/reconcilers/ovn/uplinks.ts';
+import { describeUplinkRoute, planUplinkRoutes } from '../../../../src/reconcilers/ovn/uplinks.ts';
 import { buildMember, buildNetwork } from '../../../support/build-objects.ts';
 
 const uplink = { ipv4Gateway: '192.0.2.1/24', ovnRanges: ['192.0.2.1-192.0.2.3'] };
@@ -54,8 +54,8 @@ describe('reconcilers/ovn/uplinks', () => {
   ];
   for (const [name, networks, want] of cases) {
     it(name, () => {
-      const said = [...planWays(networks, [])].map(
-        ([key, way]) => `${key} ${'problem' in way ? way.problem : describeWay(way).ipv4Address}`,
+      const said = [...planUplinkRoutes(networks, [])].map(
+        ([key, way]) => `${key} ${'problem' in way ? way.problem : describeUplinkRoute(way).ipv4Address}`,
       );
       assert.match(said.join(', '), want);
     });
@@ -74,9 +74,9 @@ describe('reconcilers/ovn/uplinks', () => {
     ],
   ] as const) {
     it(`takes as gateways ${name}`, () => {
-      const way = planWays([out(), routed('net')], members).get('net');
+      const way = planUplinkRoutes([out(), routed('net')], members).get('net');
       assert(way !== undefined && !('problem' in way));
-      assert.equal(describeWay(way).gateways?.toSorted().join(), want);
+      assert.equal(describeUplinkRoute(way).gateways?.toSorted().join(), want);
     });
   }
 });

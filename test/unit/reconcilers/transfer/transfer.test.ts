@@ -3,7 +3,10 @@ import { carryMarks } from '../../../../src/api/carry-marks.ts';
 import type { Instance, InstanceSpec } from '../../../../src/api/generated/instance.ts';
 import type { Snapshot } from '../../../../src/api/generated/snapshot.ts';
 import type { TransferSpec } from '../../../../src/api/generated/transfer.ts';
-import { carryInstance, carryVolume } from '../../../../src/reconcilers/transfer/carry-over.ts';
+import {
+  deriveInstanceCopySpec,
+  deriveVolumeCopySpec,
+} from '../../../../src/reconcilers/transfer/derive-copy-spec.ts';
 import {
   isAtRest,
   evaluateExisting,
@@ -91,7 +94,11 @@ describe('reconcilers/transfer', () => {
   ] as const;
   for (const [name, spec, destination, want] of carried) {
     it(name, () => {
-      const found = carryInstance(web({ spec }), { existing: undefined, ...destination }, getProfile);
+      const found = deriveInstanceCopySpec(
+        web({ spec }),
+        { existing: undefined, ...destination },
+        getProfile,
+      );
       assert.deepEqual(plain(found), { image: 'busybox', ...want });
     });
   }
@@ -104,8 +111,11 @@ describe('reconcilers/transfer', () => {
       volumeName: 'other',
       restore: { snapshot: 's' },
     });
-    assert.deepEqual(plain(carryVolume(original, { existing: undefined })), { pool: 'fast', size: '2GiB' });
-    assert.deepEqual(plain(carryVolume(original, { existing: buildVolume('data') })), {
+    assert.deepEqual(plain(deriveVolumeCopySpec(original, { existing: undefined })), {
+      pool: 'fast',
+      size: '2GiB',
+    });
+    assert.deepEqual(plain(deriveVolumeCopySpec(original, { existing: buildVolume('data') })), {
       pool: 'local',
       size: '2GiB',
     });

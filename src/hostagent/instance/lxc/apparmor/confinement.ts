@@ -1,6 +1,6 @@
 import { mkdir, readdir, rm, rmdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import { isThere } from '../../../../base/is-there.ts';
+import { isAccessible } from '../../../../base/is-accessible.ts';
 import { replaceFile } from '../../../../base/replace-file.ts';
 import { sha256Hex } from '../../../../base/sha256-hex.ts';
 import { KeyedMutex } from '../../../../base/keyed-mutex.ts';
@@ -57,7 +57,7 @@ export class Confinement {
     if (loaded.some((entry) => entry.startsWith(`${name}.`))) return;
     const file = join(this.#deps.directory, name);
     // The parser's cache is valid as long as it is newer than the source.
-    if (!(await isThere(file))) await replaceFile(file, text);
+    if (!(await isAccessible(file))) await replaceFile(file, text);
     const args = ['--replace', '--write-cache', file];
     await this.#deps.commands.run({ program: 'apparmor_parser', args, timeoutMs: compileTimeoutMs }, signal);
   }

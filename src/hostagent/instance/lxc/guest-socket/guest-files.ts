@@ -1,6 +1,6 @@
 import { chmod, mkdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { isThere } from '../../../../base/is-there.ts';
+import { isAccessible } from '../../../../base/is-accessible.ts';
 import { replaceFile } from '../../../../base/replace-file.ts';
 import type { Attachments } from '../../../device/driver.ts';
 import { InputStore } from '../../backend/input-store.ts';
@@ -41,6 +41,6 @@ export async function prepareGuestSocket(
 
 export async function readGuestRun(directory: string): Promise<GuestRun> {
   const onTmpfs = join(new InputStore(directory).directory, runFile);
-  const file = (await isThere(onTmpfs)) ? onTmpfs : join(directory, runFile);
+  const file = (await isAccessible(onTmpfs)) ? onTmpfs : join(directory, runFile);
   return JSON.parse(await readFile(file, 'utf8')) as GuestRun; // this module wrote the file
 }

@@ -8,7 +8,7 @@ import { HostError } from '../../../exec/host-error.ts';
 import { readText } from '../../../exec/read-text.ts';
 import type { MachineTools } from '../machine-tools.ts';
 
-export const lookMs = 20;
+export const pollIntervalMs = 20;
 // The migration bandwidth is effectively unlimited. QEMU's default is 128 MiB/s.
 const bytesPerSecond = 100 * 1024 ** 3;
 // QEMU's downtime limit. The handover adds to the pause.

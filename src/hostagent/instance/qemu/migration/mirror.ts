@@ -3,9 +3,9 @@ import { createDeadline } from '../../../../base/deadline.ts';
 import { HostError } from '../../../exec/host-error.ts';
 import { ignoreRefusal } from '../change-machine.ts';
 import type { MachineTools } from '../machine-tools.ts';
-import { lookMs } from './migration.ts';
+import { pollIntervalMs } from './migration.ts';
 
-const tidyMs = 30_000;
+const cleanupMs = 30_000;
 // The limit of the mirror's in-flight data. The guest's pause begins by waiting for that data.
 const mirrorBytes = 4 * 1024 ** 2;
 
@@ -60,20 +60,20 @@ export async function awaitMirror(
     const isHeadway = Number(offset) > copiedBytes && copiedBytes < mostLeftBytes;
     copiedBytes = Number(offset);
     report?.(`its disk: ${describe({ doneBytes: copiedBytes, totalBytes: Number(len) })}`, isHeadway);
-    await clock.sleep(lookMs, signal);
+    await clock.sleep(pollIntervalMs, signal);
   }
 }
 
 /** Cleans up after a failed move, including one under an earlier musterd. A VM that was sent completely stays paused. */
 export async function abortSending({ clock, monitor }: MachineTools): Promise<void> {
-  using deadline = createDeadline(clock, tidyMs, 'aborting a live move');
+  using deadline = createDeadline(clock, cleanupMs, 'aborting a live move');
   const ask = (command: string, args: object): Promise<unknown> =>
     monitor.ask(command, args, deadline.signal).catch(ignoreRefusal);
   await ask('migrate_cancel', {});
   while ((await monitor.list('query-block-jobs', {}, deadline.signal)).length > 0) {
     await ask('job-cancel', { id: 'mirror' });
     await ask('job-dismiss', { id: 'mirror' });
-    await clock.sleep(lookMs, deadline.signal);
+    await clock.sleep(pollIntervalMs, deadline.signal);
   }
   await ask('blockdev-del', { 'node-name': 'mirror' });
 }

@@ -9,7 +9,7 @@ import type { MachineState } from '../machine-state.ts';
 import type { MachineTools } from '../machine-tools.ts';
 import { readLayout } from './layout.ts';
 import { formatFrame, type Frame } from './live-frames.ts';
-import { awaitMigration, beginSending, lookMs, readMigration } from './migration.ts';
+import { awaitMigration, beginSending, pollIntervalMs, readMigration } from './migration.ts';
 import { endMirror, abortSending, startMirror } from './mirror.ts';
 import { takeBack } from './saved-memory.ts';
 import { openWindow, type Window } from './window.ts';
@@ -153,7 +153,7 @@ async function awaitPause(
     const ranMs = tools.clock.monotonicMs();
     // After pausing the guest, QEMU does not respond until the mirror's writes are confirmed or its connection is closed.
     using deadline = createDeadline(tools.clock, maxMs, pausing, signal);
-    await tools.clock.sleep(lookMs, signal);
+    await tools.clock.sleep(pollIntervalMs, signal);
     const { status, progress } = await readMigration(tools, deadline.signal);
     if (status === 'pre-switchover') return ranMs;
     report(progress);

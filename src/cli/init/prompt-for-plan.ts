@@ -6,7 +6,7 @@ import { checkAddress, withPort, type HostDefaults } from './addresses.ts';
 import { askForNetwork } from './ask-for-network.ts';
 import { askForPools } from './ask-for-pools.ts';
 import type { Prompter } from './prompter.ts';
-import { askForJoinToken, type JoinWays } from './join-ways.ts';
+import { askForJoinToken, type JoinLookups } from './join-lookups.ts';
 import { emptyPreseed, type Preseed, type PreseedMemberConfig, type PreseedProfile } from './preseed.ts';
 import type { HostSurvey } from './survey-host.ts';
 
@@ -15,7 +15,7 @@ export interface JoinQuestion extends PreseedMemberConfig {
   readonly description: string;
 }
 
-export interface InterviewDeps {
+export interface InitPromptDeps {
   readonly asker: Prompter;
   readonly host: HostDefaults;
   readonly survey: HostSurvey;
@@ -23,7 +23,7 @@ export interface InterviewDeps {
   readonly findListeningProblem: (address: string) => Promise<string | undefined>;
   /** Fetches the member-specific settings from the token's cluster. Changes nothing. */
   readonly lookUpQuestions: (token: string, address: string) => Promise<readonly JoinQuestion[]>;
-  readonly ways: JoinWays;
+  readonly ways: JoinLookups;
 }
 
 type Values = Preseed['config'];
@@ -36,7 +36,7 @@ const unguessed = ['source', 'bridge.tunnel.address'];
  * Asks LXD's clustering questions, in its order and with its defaults, and returns the answers as a preseed. Every new
  * cluster has a pool, a network and a profile that uses both; the questions only decide how they are set up on this host.
  */
-export async function interview(deps: InterviewDeps): Promise<Preseed> {
+export async function promptForPlan(deps: InitPromptDeps): Promise<Preseed> {
   const { asker, host, survey } = deps;
   const answer = await asker.text('What IP address or DNS name should be used to reach this server?', {
     byDefault: host.address,
@@ -115,7 +115,7 @@ async function askForSecret(
   throw new UsageError(`no valid answer after ${maxAttempts} attempts; nothing was changed`);
 }
 
-async function interviewJoiner(deps: InterviewDeps, serverAddress: string): Promise<Preseed> {
+async function interviewJoiner(deps: InitPromptDeps, serverAddress: string): Promise<Preseed> {
   const { asker, lookUpQuestions } = deps;
   const clusterToken = await askForJoinToken(deps, serverAddress);
   const memberConfig: PreseedMemberConfig[] = [];

@@ -34,7 +34,7 @@ const stopGraceMs = 30_000;
  * Handles an instance that is not in the cache: its object was lost, it has moved, or the cache lags. Only the
  * API can confirm which, so nothing changes while the API is unreachable.
  */
-export async function lookAfterUnknown(
+export async function reconcileUnknownInstance(
   deps: StrayDeps,
   name: ObjectName,
   signal: AbortSignal,
@@ -46,7 +46,7 @@ export async function lookAfterUnknown(
   }
   const current = await deps.clusterApi.get(resource, name, signal);
   if (current?.status?.member === deps.memberName) return { recheckMs: cacheRecheckMs };
-  const recheckMs = await lookAfterStrays(deps, hostName, current, signal);
+  const recheckMs = await reconcileStrays(deps, hostName, current, signal);
   return recheckMs === undefined ? undefined : { recheckMs };
 }
 
@@ -54,7 +54,7 @@ export async function lookAfterUnknown(
  * Handles everything under a name on this host, except the instance that is placed here. Returns the delay until
  * the next check, or undefined if there are no strays.
  */
-export async function lookAfterStrays(
+export async function reconcileStrays(
   deps: StrayDeps,
   hostName: string,
   current: Instance | undefined,
@@ -79,7 +79,7 @@ export async function lookAfterStrays(
   return waits.length === 0 ? undefined : Math.min(...waits);
 }
 
-interface Situation {
+interface StrayFacts {
   readonly hostName: string;
   readonly found: Stray;
   readonly current: Instance | undefined;
@@ -89,7 +89,7 @@ interface Situation {
 /** Returns the delay until the next check while something is left, and its reason if that is to be reported. */
 async function settle(
   deps: StrayDeps,
-  { hostName, found, current, isCurrent }: Situation,
+  { hostName, found, current, isCurrent }: StrayFacts,
   signal: AbortSignal,
 ): Promise<{ readonly reason?: MemberStatusStray['reason']; readonly waitMs: number | undefined }> {
   const facts = factsOf(deps, found);
@@ -117,7 +117,7 @@ async function settle(
     }
   }
   if (copy === 'remove') return { waitMs: await remove(deps, hostName, stray, signal) };
-  return { reason, waitMs: await carryOut(deps, hostName, stray, verdict, signal) };
+  return { reason, waitMs: await applyDecision(deps, hostName, stray, verdict, signal) };
 }
 
 interface Stray extends Partial<RemovalScope> {
@@ -160,7 +160,7 @@ function factsOf({ informers, memberName }: StrayDeps, { id, record, observed }:
   };
 }
 
-async function carryOut(
+async function applyDecision(
   deps: StrayDeps,
   hostName: string,
   stray: Stray,

@@ -10,7 +10,7 @@ export interface Destination<T> extends Pick<TransferSpec, 'member' | 'pool'> {
 }
 
 /** Returns the copy's spec: the original's settings, but the copy's own placement and one-shot disk requests. */
-export function carryInstance(
+export function deriveInstanceCopySpec(
   { spec }: Instance,
   { existing, member, pool }: Destination<Instance>,
   getProfile: (name: string) => Profile | undefined,
@@ -52,7 +52,7 @@ export function findRoot(
   return [...expandPresent({ spec }, getProfile).devices].find(([, { disk }]) => disk?.path === '/');
 }
 
-export function carryVolume(
+export function deriveVolumeCopySpec(
   { spec }: StorageVolume,
   { existing, member, pool = spec.pool }: Destination<StorageVolume>,
 ): StorageVolumeSpec {

@@ -1,6 +1,6 @@
 import type { Peer } from '../../consensus/membership/membership.ts';
 import type { Tombstone } from '../../consensus/membership/peer-entry.ts';
-import type { Standing, MembershipAnswer } from './membership-protocol.ts';
+import type { MembershipState, MembershipAnswer } from './membership-protocol.ts';
 
 export interface MembershipView {
   readonly findByPublicKey: (publicKeySha256: string) => Peer | undefined;
@@ -11,7 +11,7 @@ export interface MembershipView {
 export function evaluateMembership(
   { id, publicKeySha256 }: Pick<Peer, 'id' | 'publicKeySha256'>,
   { findByPublicKey, findTombstone }: MembershipView,
-): Standing {
+): MembershipState {
   const peer = findByPublicKey(publicKeySha256);
   if (peer !== undefined) return peer.id === id ? 'member' : 'replaced';
   const tombstone = findTombstone(id);
@@ -36,7 +36,7 @@ export type Verdict =
 export function decideStart(answers: readonly MembershipAnswer[], ownEpoch: number): Verdict {
   const newest = Math.max(ownEpoch, ...answers.map(({ epoch }) => epoch));
   const counting = answers.filter(({ epoch }) => epoch === newest);
-  const said = (standing: Standing): MembershipAnswer | undefined =>
+  const said = (standing: MembershipState): MembershipAnswer | undefined =>
     counting.find((answer) => answer.standing === standing);
   const removed = said('removed');
   if (removed !== undefined) {

@@ -1,7 +1,7 @@
 import type { Peer } from '../../consensus/membership/membership.ts';
 
 /** The endpoint at which a member asks another whether it still belongs to the cluster. */
-export const standingPath = '/muster/v1/standing';
+export const membershipStatePath = '/muster/v1/standing';
 /** The endpoint at which a member that lost its database asks to start with an empty one. */
 export const rejoinPath = '/muster/v1/rejoin';
 
@@ -12,7 +12,7 @@ export interface MembershipRequest {
   readonly id: string;
 }
 
-export type Standing =
+export type MembershipState =
   | 'member'
   /** The member belongs to the cluster under another id, and must start over with that id. */
   | 'replaced'
@@ -25,7 +25,7 @@ export type Standing =
 export interface MembershipAnswer {
   readonly clusterId: string;
   readonly epoch: number;
-  readonly standing: Standing;
+  readonly standing: MembershipState;
   /** The member was removed cleanly, so its host holds no data that is still needed. */
   readonly isReleased?: true;
   /** The name of the responding member. */

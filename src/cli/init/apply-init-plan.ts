@@ -21,7 +21,7 @@ import type { BootstrapPlan, InitPlan, JoinPlan } from './plan.ts';
 import { addHostGrants } from '../cluster/shared/add-host-grants.ts';
 import { storeTrustPassword } from '../../membership/client/store-trust-password.ts';
 
-export interface CarryOutDeps {
+export interface InitDeps {
   readonly daemon: Daemon;
   readonly dataDir: string;
   readonly report: (line: string) => void;
@@ -52,7 +52,7 @@ const pollMs = 200;
 const reportEveryMs = 30_000;
 
 /** Carries out the plan. Existing parts are left unchanged, so that it can be repeated. */
-export async function carryOut(plan: InitPlan, deps: CarryOutDeps): Promise<void> {
+export async function applyInitPlan(plan: InitPlan, deps: InitDeps): Promise<void> {
   const { daemon, dataDir, report } = deps;
   const name = nameOf(plan);
   const holder = readHeldMember(dataDir)?.name;
@@ -121,7 +121,7 @@ function kubeconfigOf(dataDir: string): string {
   return path.join(dataDir, 'admin.kubeconfig');
 }
 
-async function isServing({ dataDir }: CarryOutDeps): Promise<boolean> {
+async function isServing({ dataDir }: InitDeps): Promise<boolean> {
   return withCluster(
     kubeconfigOf(dataDir),
     async ({ clusterApi, signal }) =>
@@ -130,7 +130,7 @@ async function isServing({ dataDir }: CarryOutDeps): Promise<boolean> {
   ).catch(() => false);
 }
 
-async function awaitMember(plan: InitPlan, { dataDir, report }: CarryOutDeps): Promise<void> {
+async function awaitMember(plan: InitPlan, { dataDir, report }: InitDeps): Promise<void> {
   const name = nameOf(plan);
   report('Waiting for the member to come up…');
   const probe = async (): Promise<StartupProbe> => ({
@@ -182,7 +182,7 @@ async function readLastWrite(directory: string): Promise<string> {
 
 async function putObjects(
   { name, objects, patches, grants = [], trustPassword, maasServer, maasMachine }: BootstrapPlan,
-  { dataDir, report }: CarryOutDeps,
+  { dataDir, report }: InitDeps,
 ): Promise<void> {
   await withCluster(
     kubeconfigOf(dataDir),

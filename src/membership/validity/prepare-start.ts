@@ -3,7 +3,7 @@ import type { Peer } from '../../consensus/membership/membership.ts';
 import { readPeersFile, writePeersFile } from '../../consensus/membership/peers-file.ts';
 import { checkDatabase } from '../../consensus/recovery/check-database.ts';
 import { isDatabaseLost, markDatabase } from '../../consensus/recovery/database-mark.ts';
-import { setAside } from '../../consensus/recovery/set-aside.ts';
+import { quarantineDirectory } from '../../consensus/recovery/quarantine-directory.ts';
 import { writeConfig, type MemberConfig } from '../files/config.ts';
 import { OperatorError } from '../../base/operator-error.ts';
 import type { OwnMember } from '../files/member-identity.ts';
@@ -63,7 +63,7 @@ async function startFresh(
   const { isNewCluster: _founded, ...settled } = config;
   const fresh = { ...settled, id, ...(epoch === 1 ? {} : { epoch }) };
   // Write the new id last: if this is interrupted, the next start asks again and gets the same id.
-  const aside = await setAside(dataDir.database, clock.now());
+  const aside = await quarantineDirectory(dataDir.database, clock.now());
   await writePeersFile(dataDir.peers, peers);
   await writeConfig(dataDir, fresh);
   await markDatabase(dataDir.root, dataDir.database, id);

@@ -26,7 +26,7 @@ const keptMs = 24 * 3_600_000;
 const present = '';
 
 /** Imports the missing snapshots from a single export of the original. */
-export function bringSnapshotsByExport(
+export function importSnapshotsByExport(
   adoption: Adoption,
   disk: Disk,
   missing: readonly FittedSnapshot[],
@@ -35,7 +35,7 @@ export function bringSnapshotsByExport(
 }
 
 /** Imports the disk as a snapshot and then restores it, so that the disk is unchanged until all data has arrived. */
-export async function bringDiskByExport(adoption: Adoption, disk: Disk): Promise<void> {
+export async function importDiskByExport(adoption: Adoption, disk: Disk): Promise<void> {
   const { clusterApi, signal } = adoption;
   const name = `adoption-${randomBytes(3).toString('hex')}`;
   const named = nameSnapshotOf(disk, name);

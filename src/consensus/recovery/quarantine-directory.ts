@@ -9,7 +9,7 @@ const keptCount = 3;
  * Renames a directory to a timestamped name and returns that, or undefined if it does not exist. Keeps only the newest few,
  * so that a repeatedly failing disk does not fill up with damaged copies.
  */
-export async function setAside(directory: string, nowMs: number): Promise<string | undefined> {
+export async function quarantineDirectory(directory: string, nowMs: number): Promise<string | undefined> {
   const parent = dirname(directory);
   const prefix = `${basename(directory)}.set-aside-`;
   const target = join(parent, prefix + new Date(nowMs).toISOString().replaceAll(':', '-'));

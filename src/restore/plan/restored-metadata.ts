@@ -5,7 +5,7 @@ import { managedByLabel, managedByMuster } from '../../api/names.ts';
 import type { Facts, Subject } from './restore-plan.ts';
 
 /** The labels and annotations that a restored object keeps. It has no owner. */
-export function carryMetadata(
+export function selectRestoredMetadata(
   { labels = {}, annotations = {}, name: formerName }: ObjectMeta,
   name: string,
   namespace?: string,
@@ -32,20 +32,24 @@ export function carryMetadata(
 }
 
 /** The object as it is created in `namespace`, without its status. */
-export function carryObject<T extends KubernetesObject>(object: T, namespace: string): T {
+export function buildRestoredObject<T extends KubernetesObject>(object: T, namespace: string): T {
   const { kind, metadata } = object;
   const name = kind === 'Namespace' ? namespace : metadata.name;
-  const carried = carryMetadata(metadata, name, metadata.namespace === undefined ? undefined : namespace);
+  const carried = selectRestoredMetadata(
+    metadata,
+    name,
+    metadata.namespace === undefined ? undefined : namespace,
+  );
   return { ...object, metadata: carried, status: undefined };
 }
 
 /** An instance or volume that takes the place of its original also gets its identity. One that is overwritten keeps its own. */
-export function carryDiskMetadata(
+export function buildRestoredDiskMetadata(
   { namespace, present }: Facts,
   { kind, metadata }: Subject,
   name: string,
 ): ObjectMeta {
-  const carried = carryMetadata(metadata, name, namespace);
+  const carried = selectRestoredMetadata(metadata, name, namespace);
   const others = present.filter((one) => one.kind === kind);
   const isSuccessor =
     name === metadata.name &&

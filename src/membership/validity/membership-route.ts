@@ -18,7 +18,7 @@ import { isReleased, evaluateMembership, type MembershipView } from './evaluate-
 import {
   parseMembershipRequest,
   rejoinPath,
-  standingPath,
+  membershipStatePath,
   type RejoinAnswer,
   type MembershipAnswer,
 } from './membership-protocol.ts';
@@ -34,7 +34,7 @@ export interface MembershipRouteDeps {
 /** The routes are public, because the key that the TLS handshake proves is the credential. */
 export function createMembershipRoutes(deps: MembershipRouteDeps): readonly ExtraRoute[] {
   return [
-    { prefix: standingPath, isPublic: true, handle: (exchange) => answerStanding(deps, exchange) },
+    { prefix: membershipStatePath, isPublic: true, handle: (exchange) => reportMembership(deps, exchange) },
     { prefix: rejoinPath, isPublic: true, handle: (exchange) => answerRejoin(deps, exchange) },
   ];
 }
@@ -44,7 +44,7 @@ export function epochOf(store: Pick<Store, 'get'>): number {
   return entry === undefined ? 1 : decodeEpoch(entry.value).epoch;
 }
 
-async function answerStanding(deps: MembershipRouteDeps, exchange: Exchange): Promise<Answer> {
+async function reportMembership(deps: MembershipRouteDeps, exchange: Exchange): Promise<Answer> {
   const { store, clusterId, memberName: member } = deps;
   const asker = await readAsker(deps, exchange);
   if (store.revision === 0) {

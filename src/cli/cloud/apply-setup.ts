@@ -30,12 +30,12 @@ export async function applySetup(desired: CloudSetup, survey: Survey, flags: Pla
   await withCluster(flags.kubeconfig, (connection) => tryChanges(connection, changes));
   if (flags.yes !== true && !(await confirm('Continue?', '--yes')))
     throw new UsageError('no disk was changed');
-  const carryOut = async (connection: ClusterConnection): Promise<void> => {
+  const applyPlan = async (connection: ClusterConnection): Promise<void> => {
     for (const { member, disk } of disks.filter((one) => one.disk.content !== undefined))
       await askMember(connection, member, describeWipe(disk));
     for (const change of changes) await write(connection, change, false);
   };
-  await withCluster(flags.kubeconfig, carryOut, limitMs);
+  await withCluster(flags.kubeconfig, applyPlan, limitMs);
   return true;
 }
 

@@ -7,7 +7,7 @@ import { checkAddress, withPort, type HostDefaults } from './addresses.ts';
 import type { Prompter } from './prompter.ts';
 
 /** Operations that contact another host without changing either. */
-export interface JoinWays {
+export interface JoinLookups {
   /** Returns the SHA-256 of the CA certificate of the member at this address. */
   readonly fetchFingerprint: (addressOfMember: string) => Promise<string>;
   /** Sends the trust password, and returns a join token. */
@@ -19,7 +19,7 @@ export interface JoinWays {
 export interface AskForTokenDeps {
   readonly asker: Prompter;
   readonly host: HostDefaults;
-  readonly ways: JoinWays;
+  readonly ways: JoinLookups;
 }
 
 const maxAttempts = 3;

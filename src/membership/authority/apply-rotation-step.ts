@@ -15,14 +15,14 @@ import { formerOf, newOf, viewOf, type OpenRotation } from './rotation-record.ts
 import { stateIn } from './held-authority.ts';
 import { listHosts, showIdentity } from './shown-identity.ts';
 
-export interface CarryOutDeps {
+export interface RotationStepDeps {
   readonly context: Pick<OwnMember, 'clock' | 'config' | 'dataDir' | 'identity' | 'logger'>;
   readonly apiServer: Pick<ApiServer, 'closeRevokedLogins' | 'replaceCertificate'>;
   readonly kubeconfig: KubeconfigEditor;
 }
 
 /** Applies one step of the CA rotation on this member. Idempotent, so a step that was interrupted can be repeated. */
-export async function carryOut(deps: CarryOutDeps, exchange: OpenRotation): Promise<void> {
+export async function applyRotationStep(deps: RotationStepDeps, exchange: OpenRotation): Promise<void> {
   const { context } = deps;
   const { dataDir, identity, logger } = context;
   const state = stateIn(exchange);
@@ -56,7 +56,7 @@ export async function carryOut(deps: CarryOutDeps, exchange: OpenRotation): Prom
 }
 
 /** Reissues this member's certificates, with the same key, if the current signing CA did not issue them. */
-async function reissueCertificates({ context }: CarryOutDeps): Promise<void> {
+async function reissueCertificates({ context }: RotationStepDeps): Promise<void> {
   const { config, dataDir, identity, clock } = context;
   const certificate = new X509Certificate(await readFile(dataDir.memberCert, 'utf8'));
   if (isIssuedBy(certificate, new X509Certificate(identity.authority.certPem))) return;
@@ -68,7 +68,7 @@ async function reissueCertificates({ context }: CarryOutDeps): Promise<void> {
   );
 }
 
-async function show({ context, apiServer }: CarryOutDeps): Promise<void> {
+async function show({ context, apiServer }: RotationStepDeps): Promise<void> {
   const { config, dataDir, identity, clock } = context;
   const certPem = await readFile(dataDir.memberCert, 'utf8');
   await showIdentity(apiServer, identity, { name: config.name, certPem }, clock);
@@ -76,7 +76,7 @@ async function show({ context, apiServer }: CarryOutDeps): Promise<void> {
 
 /** Updates this host's admin kubeconfig. Errors are only logged, so that a broken file does not block the rotation. */
 async function editKubeconfig(
-  { context, kubeconfig }: CarryOutDeps,
+  { context, kubeconfig }: RotationStepDeps,
   { formerCert, newCert }: OpenRotation,
 ): Promise<void> {
   const { identity, clock, logger } = context;

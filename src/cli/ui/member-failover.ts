@@ -10,7 +10,7 @@ import { requestOnce } from '../../runtime/request.ts';
 import { pollUntil } from '../../runtime/watch-until.ts';
 import { chooseEndpoint } from '../shared/choose-endpoint.ts';
 
-export interface Way {
+export interface MemberRoute {
   readonly endpoint: ApiEndpoint;
   readonly connection: ApiConnection;
   /** Aborts when another member is chosen. A powered-off host would otherwise leave watches and shells hanging. */
@@ -23,13 +23,13 @@ const timeoutMs = 4_000;
 const fitness = { silent: 0, unready: 1, ready: 2 };
 
 /** Stays with one member until another is healthier. Candidates come from the kubeconfig and from the cluster's member list. */
-export class MemberWays {
+export class MemberFailover {
   readonly #given: readonly [ApiEndpoint, ...ApiEndpoint[]];
   readonly #clock: Clock;
   readonly #signal: AbortSignal;
   #learnt: readonly ApiEndpoint[] = [];
   #learntMs = -Infinity;
-  #current: Way;
+  #current: MemberRoute;
   #looking: Promise<boolean> | undefined;
 
   constructor(given: readonly [ApiEndpoint, ...ApiEndpoint[]], clock: Clock, signal: AbortSignal) {
@@ -40,7 +40,7 @@ export class MemberWays {
     signal.addEventListener('abort', () => leave(this.#current), { once: true });
   }
 
-  get current(): Way {
+  get current(): MemberRoute {
     return this.#current;
   }
 
@@ -75,7 +75,7 @@ export class MemberWays {
     return fit > fitness.silent;
   }
 
-  async #chooseOther(): Promise<Way | undefined> {
+  async #chooseOther(): Promise<MemberRoute | undefined> {
     const byServer = new Map([...this.#learnt, ...this.#given].map((one) => [one.server, one]));
     byServer.delete(this.#current.endpoint.server);
     const [first, ...rest] = byServer.values();
@@ -85,7 +85,7 @@ export class MemberWays {
     );
   }
 
-  async #evaluate({ connection }: Way): Promise<number> {
+  async #evaluate({ connection }: MemberRoute): Promise<number> {
     using deadline = createDeadline(this.#clock, timeoutMs, "checking a member's readiness", this.#signal);
     try {
       const answer = await connection.send({ method: 'GET', path: '/readyz', headers: {} }, deadline.signal);
@@ -117,12 +117,12 @@ export class MemberWays {
   }
 }
 
-function openWay(endpoint: ApiEndpoint): Way {
+function openWay(endpoint: ApiEndpoint): MemberRoute {
   // No connection limit: a watch holds its connection, so other requests could wait forever.
   return { endpoint, connection: openApiConnection(endpoint, Infinity), left: new AbortController() };
 }
 
-function leave({ connection, left }: Way): void {
+function leave({ connection, left }: MemberRoute): void {
   left.abort(new Error('the member stopped responding'));
   connection.close();
 }

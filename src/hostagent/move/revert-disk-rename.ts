@@ -6,7 +6,8 @@ import { killFor } from '../instance/disk/restore-disk.ts';
 import type { Uses, Watches } from '../instance/instance-tools.ts';
 import { hostNameOf, volumeName } from '../instance/names.ts';
 
-export type GiveBackDeps = Uses<'disks' | 'driver' | 'events' | 'records' | 'wake'> & Watches<'instances'>;
+export type RevertRenameDeps = Uses<'disks' | 'driver' | 'events' | 'records' | 'wake'> &
+  Watches<'instances'>;
 
 const underWay: WorkResult = { recheckMs: 500 };
 
@@ -14,8 +15,8 @@ const underWay: WorkResult = { recheckMs: 500 };
  * Rolls back an unfinished rename when the new instance is deleted: the old instance gets its disk and snapshots
  * back. Returns undefined if the new instance holds no disk or snapshot of the old one.
  */
-export async function giveBack(
-  deps: GiveBackDeps,
+export async function revertDiskRename(
+  deps: RevertRenameDeps,
   heir: Instance,
   signal: AbortSignal,
 ): Promise<WorkResult | undefined> {
@@ -40,7 +41,7 @@ export async function giveBack(
   return underWay;
 }
 
-function findFormer({ informers }: GiveBackDeps, heir: Instance): Instance | undefined {
+function findFormer({ informers }: RevertRenameDeps, heir: Instance): Instance | undefined {
   const former = informers.instances.get(
     formatKey({ ...heir.metadata, name: heir.status?.renamedFrom ?? '' }),
   );

@@ -13,7 +13,7 @@ export interface TraceStep {
   readonly end?: 'arrived' | 'dropped' | 'rejected' | 'unreachable';
 }
 
-export interface Way {
+export interface NetworkPath {
   readonly steps: readonly TraceStep[];
   /** The source address as the destination NIC's ACLs see it. */
   readonly source: string;
@@ -28,7 +28,7 @@ interface Journey {
 }
 
 /** Returns the path between two NICs, ignoring their ACLs. */
-export function findWay(journey: Journey): Way {
+export function findNetworkPath(journey: Journey): NetworkPath {
   const { from, to, source } = journey;
   if (from === undefined) return { source, steps: to === undefined ? [] : enter(to, journey) };
   if (to === undefined) return leave(from, source);
@@ -93,7 +93,7 @@ function changeMembers(from: TraceNic, { network, member }: TraceNic): TraceStep
   return { place, what, end: 'unreachable' };
 }
 
-function leave(from: TraceNic, source: string): Way {
+function leave(from: TraceNic, source: string): NetworkPath {
   const { network, member } = from;
   if (!hasPolicies(network)) return { source, steps: cross(from, from) };
   const { hasNat, natAddress, routing } = familySettings(network, source);
@@ -104,7 +104,7 @@ function leave(from: TraceNic, source: string): Way {
   return { source: hasNat ? (natAddress ?? source) : source, steps };
 }
 
-function leaveOvn(from: TraceNic, source: string): Way {
+function leaveOvn(from: TraceNic, source: string): NetworkPath {
   const { spec, status } = from.network;
   const place = routerOf(from);
   const way = spec.ovn?.uplink === undefined ? undefined : status?.ovn;
@@ -139,7 +139,7 @@ function enter(to: TraceNic, { source, isForwarded }: Journey): readonly TraceSt
   return [{ place, what: `routes it into ${nameOf(to)}, if the network outside has a route there` }];
 }
 
-function changeBridges(from: TraceNic, to: TraceNic, { source, isForwarded }: Journey): Way {
+function changeBridges(from: TraceNic, to: TraceNic, { source, isForwarded }: Journey): NetworkPath {
   const place = from.member;
   const off = [from, to].find(({ network }) => !familySettings(network, source).routing);
   if (!isForwarded && off !== undefined) return { source, steps: [{ ...unrouted(off), place }] };

@@ -40,7 +40,7 @@ export interface JoinTarget {
 }
 
 /** Finds a reachable member among the token's addresses. Sends nothing until its CA matches the token's fingerprint. */
-export async function approachCluster(host: JoiningHost, signal: AbortSignal): Promise<JoinTarget> {
+export async function findReachableMember(host: JoiningHost, signal: AbortSignal): Promise<JoinTarget> {
   const { token, address, keyPem, version, featureLevels, memberConfig = [], clock } = host;
   const { serverName: name, secret } = token;
   const { memberAddress, caPem } = await findMember(host, signal);
@@ -70,7 +70,7 @@ export async function lookUpQuestions(
   const { signal } = deadline;
   const release = { version: readVersion(), featureLevels: ownFeatureLevels };
   const host = { ...asking, keyPem, ...release, clock };
-  const { memberAddress, credentials, request: content } = await approachCluster(host, signal);
+  const { memberAddress, credentials, request: content } = await findReachableMember(host, signal);
   const question = { address: memberAddress, path: joinQuestionsPath, content };
   const { code, body, message } = await postToMember(question, credentials, questionLimits, signal);
   if (code === 200) return (body as unknown as QuestionsAnswer).questions; // sent by a member that matches the token's fingerprint

@@ -2,7 +2,7 @@ import { describeError } from '../../base/describe-error.ts';
 import type { Peer } from '../../consensus/membership/membership.ts';
 import { postToMember, type MemberCredentials } from '../client/post-to-member.ts';
 import type { MemberIdentity, OwnMember } from '../files/member-identity.ts';
-import { standingPath, type MembershipAnswer, type MembershipRequest } from './membership-protocol.ts';
+import { membershipStatePath, type MembershipAnswer, type MembershipRequest } from './membership-protocol.ts';
 
 export type AskDeps = Pick<OwnMember, 'config' | 'identity' | 'logger'>;
 
@@ -29,7 +29,7 @@ export async function queryMembership(
     others.map(async (peer): Promise<readonly MembershipAnswer[]> => {
       const { name, address } = peer;
       try {
-        const request = { address, path: standingPath, content };
+        const request = { address, path: membershipStatePath, content };
         const { code, body } = await postToMember(request, credentialsOf(identity, [peer]), limits);
         if (code === 200) return [body as unknown as MembershipAnswer]; // sent by an authenticated member
         logger.debug({ member: name, code, message: body['message'] }, 'a member does not know yet');

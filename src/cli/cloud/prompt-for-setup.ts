@@ -25,7 +25,7 @@ import {
 import { lacksParent } from '../../api/network/parent-network.ts';
 import { cloudNames } from '../../api/names.ts';
 
-interface Talk {
+interface PromptContext {
   readonly asker: Prompter;
   readonly survey: Survey;
   /** The disks chosen so far, for any purpose. */
@@ -37,8 +37,12 @@ interface Talk {
 const none = 'none';
 
 /** Asks only about what is missing: storage or networks that the cloud lacks, or that a member has not set up yet. */
-export async function interview(asker: Prompter, survey: Survey, offersParts: boolean): Promise<CloudSetup> {
-  const talk: Talk = { asker, survey, taken: [], offersParts };
+export async function promptForSetup(
+  asker: Prompter,
+  survey: Survey,
+  offersParts: boolean,
+): Promise<CloudSetup> {
+  const context: PromptContext = { asker, survey, taken: [], offersParts };
   const { hosts } = survey;
   const disks = hosts.flatMap((host) =>
     describeDisks({ ...host, disks: host.disks.filter(({ inUse }) => inUse === undefined) }),
@@ -50,32 +54,32 @@ export async function interview(asker: Prompter, survey: Survey, offersParts: bo
   );
   asker.report(`\n${disks.length === 0 ? 'No member has an unused disk.' : formatTable(diskColumns, disks)}`);
   asker.report(`\n${formatTable(['MEMBER', 'INTERFACE', 'ADDRESSES'], links)}\n`);
-  return { local: await askLocal(talk), ceph: await askCeph(talk), ovn: await askOvn(talk) };
+  return { local: await askLocal(context), ceph: await askCeph(context), ovn: await askOvn(context) };
 }
 
-async function askLocal(talk: Talk): Promise<LocalSetup | undefined> {
-  const { asker, survey } = talk;
+async function askLocal(context: PromptContext): Promise<LocalSetup | undefined> {
+  const { asker, survey } = context;
   const stored = findNamed(survey.pools, cloudNames.localPool);
   const lacking = survey.hosts.filter(
     ({ name }) => stored?.spec.members?.some((entry) => entry.name === name) !== true,
   );
-  const hasTwo = (host: CloudHost): boolean => listSuggested(host, talk).length > 1;
+  const hasTwo = (host: CloudHost): boolean => listSuggested(host, context).length > 1;
   if (lacking.length === 0) return undefined;
   if (stored === undefined) {
-    const isOffered = talk.offersParts && lacking.some((host) => listAvailable(host, talk).length > 0);
+    const isOffered = context.offersParts && lacking.some((host) => listAvailable(host, context).length > 0);
     if (
       !isOffered ||
       !(await asker.yesNo('Set up local storage on one disk of each member?', lacking.every(hasTwo)))
     )
       return undefined;
   }
-  const driver = localDrivers.find((one) => one === stored?.spec.driver) ?? (await askDriver(talk));
+  const driver = localDrivers.find((one) => one === stored?.spec.driver) ?? (await askDriver(context));
   const disks: DiskSetup[] = [];
   for (const host of lacking) {
     // A host's only disk is more useful for Ceph than for a local pool.
-    const suggested = hasTwo(host) ? listSuggested(host, talk).slice(0, 1) : [];
+    const suggested = hasTwo(host) ? listSuggested(host, context).slice(0, 1) : [];
     disks.push(
-      ...(await askDisks(talk, host, `Local disk of ${host.name} ("${none}" uses a loop file)`, {
+      ...(await askDisks(context, host, `Local disk of ${host.name} ("${none}" uses a loop file)`, {
         suggested,
         max: 1,
       })),
@@ -84,7 +88,7 @@ async function askLocal(talk: Talk): Promise<LocalSetup | undefined> {
   return { driver, disks };
 }
 
-async function askDriver({ asker, survey: { hosts } }: Talk): Promise<LocalDriver> {
+async function askDriver({ asker, survey: { hosts } }: PromptContext): Promise<LocalDriver> {
   const check = (answer: string): string | undefined => {
     const driver = localDrivers.find((one) => one === answer);
     if (driver === undefined) return `choose one of ${localDrivers.join(', ')}`;
@@ -97,34 +101,34 @@ async function askDriver({ asker, survey: { hosts } }: Talk): Promise<LocalDrive
   })) as LocalDriver; // `check` accepts only these drivers
 }
 
-async function askCeph(talk: Talk): Promise<CephSetup | undefined> {
-  const { asker, survey } = talk;
+async function askCeph(context: PromptContext): Promise<CephSetup | undefined> {
+  const { asker, survey } = context;
   const { hosts, ceph, cephDisks } = survey;
   const lacking = hosts.filter(
     (host) =>
-      cephDisks.every(({ spec }) => spec.member !== host.name) && listAvailable(host, talk).length > 0,
+      cephDisks.every(({ spec }) => spec.member !== host.name) && listAvailable(host, context).length > 0,
   );
   if (ceph === undefined) {
-    const isSuggested = lacking.some((host) => listSuggested(host, talk).length > 0);
-    if (!talk.offersParts || lacking.length === 0) return undefined;
+    const isSuggested = lacking.some((host) => listSuggested(host, context).length > 0);
+    if (!context.offersParts || lacking.length === 0) return undefined;
     if (!(await asker.yesNo('Set up Ceph, so that disks survive the loss of a member?', isSuggested)))
       return undefined;
   }
   const disks: DiskSetup[] = [];
   for (const host of lacking)
     disks.push(
-      ...(await askDisks(talk, host, `Disks of ${host.name} for Ceph`, {
-        suggested: listSuggested(host, talk),
+      ...(await askDisks(context, host, `Disks of ${host.name} for Ceph`, {
+        suggested: listSuggested(host, context),
         max: Infinity,
       })),
     );
   if (ceph !== undefined) return disks.length + cephDisks.length === 0 ? undefined : { disks };
   const fileSystem = await asker.yesNo('Also set up CephFS, for volumes that instances share?', true);
-  return { disks, fileSystem, ...(await askCephNetworks(talk)) };
+  return { disks, fileSystem, ...(await askCephNetworks(context)) };
 }
 
 /** Asks only if there is more than one subnet to choose from. */
-async function askCephNetworks({ asker, survey: { hosts } }: Talk): Promise<Partial<CephSetup>> {
+async function askCephNetworks({ asker, survey: { hosts } }: PromptContext): Promise<Partial<CephSetup>> {
   const all = hosts.flatMap(({ interfaces }) =>
     interfaces.flatMap(({ addresses }) => addresses.map(canonicalSubnet)),
   );
@@ -147,13 +151,13 @@ async function askCephNetworks({ asker, survey: { hosts } }: Talk): Promise<Part
 }
 
 async function askDisks(
-  talk: Talk,
+  context: PromptContext,
   host: CloudHost,
   question: string,
   { suggested, max }: { readonly suggested: readonly HostDisk[]; readonly max: number },
 ): Promise<readonly DiskSetup[]> {
-  const { asker, survey, taken } = talk;
-  if (listAvailable(host, talk).length === 0) return [];
+  const { asker, survey, taken } = context;
+  if (listAvailable(host, context).length === 0) return [];
   const read = (answer: string): DiskSetup[] =>
     answer === none
       ? []
@@ -178,21 +182,21 @@ async function askDisks(
       content !== undefined &&
       !(await asker.yesNo(`${path} of ${host.name} contains ${content}. Wipe it?`, false))
     )
-      return askDisks(talk, host, question, { suggested, max });
+      return askDisks(context, host, question, { suggested, max });
   }
   taken.push(...chosen);
   return chosen;
 }
 
-function listAvailable(host: CloudHost, { survey, taken }: Talk): readonly HostDisk[] {
+function listAvailable(host: CloudHost, { survey, taken }: PromptContext): readonly HostDisk[] {
   return host.disks.filter(
     ({ path }) => findDiskProblem({ member: host.name, path, wipe: true }, survey, taken) === undefined,
   );
 }
 
 /** Returns whole, empty, non-removable disks, smallest first. The user has to name any other disk explicitly. */
-function listSuggested(host: CloudHost, talk: Talk): readonly HostDisk[] {
-  return listAvailable(host, talk)
+function listSuggested(host: CloudHost, context: PromptContext): readonly HostDisk[] {
+  return listAvailable(host, context)
     .filter(
       ({ content, isRemovable, isWhole, type }) =>
         content === undefined && isWhole && !isRemovable && type !== 'usb',
@@ -200,7 +204,7 @@ function listSuggested(host: CloudHost, talk: Talk): readonly HostDisk[] {
     .toSorted((a, b) => a.sizeBytes - b.sizeBytes);
 }
 
-async function askOvn({ asker, survey, offersParts }: Talk): Promise<OvnSetup | undefined> {
+async function askOvn({ asker, survey, offersParts }: PromptContext): Promise<OvnSetup | undefined> {
   const { hosts, networks } = survey;
   const stored = findNamed(networks, cloudNames.uplink);
   if (stored === undefined) {

@@ -16,7 +16,7 @@ import type { BackupSchedule } from './generated/backup-schedule.ts';
 export type Tone = 'bad' | 'busy' | 'good' | 'idle' | 'warn';
 
 /** An object's status, as one word and a reason. */
-export interface Standing {
+export interface StatusSummary {
   readonly tone: Tone;
   /** Empty where the kind reports nothing. */
   readonly word: string;
@@ -37,7 +37,7 @@ const memberWarnings: Readonly<Record<string, Condition['status']>> = {
 const longWork = ['Importing', 'Moving', 'Preparing'];
 const settlingMs = 30_000;
 
-export const standingOf = memoize((object: KubernetesObject): Standing => {
+export const statusSummaryOf = memoize((object: KubernetesObject): StatusSummary => {
   // oxlint-disable-next-line muster/no-system-time -- only clients call this, and the page has no Clock
   const standing = evaluate(object, Date.now());
   if (object.metadata.deletionTimestamp === undefined) return standing;
@@ -52,7 +52,7 @@ export const standingOf = memoize((object: KubernetesObject): Standing => {
 
 /** The one definition of a problem, for `muster doctor` and the page: an object that needs attention, or stays not ready. */
 export function isProblem(object: KubernetesObject, nowMs: number): boolean {
-  const { tone } = standingOf(object);
+  const { tone } = statusSummaryOf(object);
   if (tone !== 'busy') return tone === 'bad' || tone === 'warn';
   const ready = findCondition({ conditions: listConditions(object) }, 'Ready');
   return (
@@ -81,7 +81,7 @@ export function listConditions(object: KubernetesObject): Condition[] {
   }));
 }
 
-function evaluate(object: KubernetesObject, nowMs: number): Standing {
+function evaluate(object: KubernetesObject, nowMs: number): StatusSummary {
   const kind = [musterApiVersion, 'v1'].includes(object.apiVersion) ? object.kind : '';
   if (kind === 'Instance') return evaluateInstance(object as Instance); // `kind` was checked
   if (kind === 'Member') return evaluateMember(object as Member); // `kind` was checked
@@ -92,7 +92,7 @@ function evaluate(object: KubernetesObject, nowMs: number): Standing {
   return { tone: type === 'Warning' ? 'warn' : 'idle', word: reason };
 }
 
-function evaluateConditions(conditions: Condition[]): Standing {
+function evaluateConditions(conditions: Condition[]): StatusSummary {
   const ready = findCondition({ conditions }, 'Ready');
   const stalled = findCondition({ conditions }, 'Stalled');
   if (stalled?.status === 'True') return { tone: 'bad', word: 'Stalled', reason: stalled.message };
@@ -104,7 +104,7 @@ function evaluateConditions(conditions: Condition[]): Standing {
   return ready === undefined ? { tone: 'idle', word: '' } : { tone: 'good', word: 'Ready' };
 }
 
-function evaluateInstance(instance: Instance): Standing {
+function evaluateInstance(instance: Instance): StatusSummary {
   const { state: word = 'Pending', move, conditions = [] } = instance.status ?? {};
   const { tone, reason } = evaluateConditions(conditions);
   if (word === 'Error' || word === 'Unknown' || tone === 'bad') return { tone: 'bad', word, reason };
@@ -148,7 +148,7 @@ export function findRestartReason({ status }: Instance): string | undefined {
 }
 
 /** A backup that has failed is not retried until its next run, so it needs attention at once. */
-function evaluateSchedule(schedule: BackupSchedule, nowMs: number): Standing {
+function evaluateSchedule(schedule: BackupSchedule, nowMs: number): StatusSummary {
   const { lastRun } = schedule.status ?? {};
   if (lastRun !== undefined && lastRun.state !== 'Complete')
     return {
@@ -171,7 +171,7 @@ function evaluateSchedule(schedule: BackupSchedule, nowMs: number): Standing {
     : standing;
 }
 
-function evaluateMember({ status }: Member): Standing {
+function evaluateMember({ status }: Member): StatusSummary {
   const { state: word = 'Joining', message: reason } = status ?? {};
   if (word === 'Offline' || word === 'Blocked' || isTrue(status, 'Stalled'))
     return { tone: 'bad', word, reason };
@@ -183,7 +183,7 @@ function evaluateMember({ status }: Member): Standing {
   return warning === undefined ? { tone: 'good', word } : { tone: 'warn', word, reason: warning.message };
 }
 
-function evaluateNetwork(network: Network): Standing {
+function evaluateNetwork(network: Network): StatusSummary {
   const standing = evaluateConditions(listConditions(network));
   const [trouble] = listNetworkProblems(network);
   return standing.tone === 'good' && trouble !== undefined

@@ -5,8 +5,11 @@ import {
   decideStart,
   isReleased,
   evaluateMembership,
-} from '../../../../src/membership/standing/evaluate-membership.ts';
-import type { Standing, MembershipAnswer } from '../../../../src/membership/standing/membership-protocol.ts';
+} from '../../../../src/membership/validity/evaluate-membership.ts';
+import type {
+  MembershipState,
+  MembershipAnswer,
+} from '../../../../src/membership/validity/membership-protocol.ts';
 
 const peer = (id: string, publicKeySha256: string) => ({
   id,
@@ -21,7 +24,7 @@ describe('daemon/standing/judge-standing', () => {
     name: string;
     peers: readonly string[];
     tombstone?: readonly [string, TombstoneReason];
-    want: Standing;
+    want: MembershipState;
   }[] = [
     { name: 'knows a member by id and key', peers: ['7'], want: 'member' },
     { name: 'knows a member under a newer id', peers: ['8'], tombstone: ['k', 'replaced'], want: 'replaced' },
@@ -74,7 +77,7 @@ describe('daemon/standing/judge-standing', () => {
     assert.equal('isReleased' in decideStart([answer('removed')], 1), false);
   });
 
-  const answer = (standing: Standing, epoch = 1): MembershipAnswer => ({
+  const answer = (standing: MembershipState, epoch = 1): MembershipAnswer => ({
     clusterId: 'c',
     epoch,
     standing,

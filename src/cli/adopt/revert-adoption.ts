@@ -10,7 +10,7 @@ import { isInstance } from './plan.ts';
  * Undoes an adoption. The adopted objects keep their data, but are stopped and put on hold (`spec.hold`). Only then are the
  * originals started again.
  */
-export async function giveBack(adoption: Adoption, group: Group): Promise<void> {
+export async function revertAdoption(adoption: Adoption, group: Group): Promise<void> {
   for (const disk of listDisks(group).toReversed()) {
     const found = await findAdopted(adoption, disk);
     if (found === undefined || stageOf(found) === 'copying') continue;

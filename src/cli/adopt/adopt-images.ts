@@ -11,7 +11,7 @@ import { nameTaken } from './put-shared.ts';
 // The size limit for an image's metadata, which is a description and a few templates.
 const maxHeadBytes = 16 * 1024 * 1024;
 
-export async function bringImage(adoption: Adoption, planned: Plan['images'][number]): Promise<void> {
+export async function adoptImage(adoption: Adoption, planned: Plan['images'][number]): Promise<void> {
   const { api, clusterApi, signal } = adoption;
   const { object, old, original } = planned;
   const { name, namespace = '' } = object.metadata;
