@@ -88,6 +88,9 @@ function readPart(reading: Reading, groups: Partial<Record<string, string>>, lin
 }
 
 function readSpan({ isDictionary, named, steps }: Reading, step: Step): void {
+  // Steps run as root, so a word that a remark only mentions, such as `poweroff`, must never become one.
+  if (isDictionary && !commandPattern.test(step.command))
+    throw new Error(`"${step.command}" is in a column of commands, but starts no known program`);
   if (isDictionary) steps.push(step);
   else if (commandPattern.test(step.command)) (isName(step.command) ? named : steps).push(step);
 }
