@@ -89,6 +89,9 @@ spec:
               x-kubernetes-validations:
                 - rule: '!has(self.evacuation) || !has(self.evacuation.remove) || !self.evacuation.remove || (has(self.evacuated) && self.evacuated)'
                   message: evacuation.remove requires evacuated; unset both to cancel the removal
+                - rule: "!has(self.roles) || !('witness' in self.roles) || !('ovn-chassis' in self.roles || 'event-hub' in self.roles)"
+                  fieldPath: .roles
+                  message: a witness runs nothing, so it cannot also be an ovn-chassis or an event-hub
               properties:
                 address:
                   description: >-
@@ -132,16 +135,16 @@ spec:
                 roles:
                   description: >-
                     Manually assigned roles. Database roles are assigned automatically, and shown in status.roles. If three or
-                    more members have control-plane, only those get database roles. event-hub is accepted for compatibility: every
-                    member receives all events without it. ovn-chassis marks a gateway for OVN networks; if no member has it, all
-                    are gateways.
+                    more members have control-plane, only those get database roles. If members with event-hub are online, only they
+                    relay changes to the members without the database. ovn-chassis marks a gateway for OVN networks; if no member
+                    has it, all are gateways. A witness votes in the database and runs nothing, but it holds all keys.
                   type: array
                   maxItems: 3
                   x-kubernetes-list-type: set
                   items:
                     description: One role.
                     type: string
-                    enum: [control-plane, ovn-chassis, event-hub]
+                    enum: [control-plane, ovn-chassis, event-hub, witness]
                 groups:
                   description: >-
                     The cluster groups that it belongs to, at least one. Default: the group "default". LXD: groups.
@@ -318,6 +321,12 @@ spec:
                     Its Raft role. voter: replicates the database and votes. stand-by: only replicates it. spare: does neither.
                   type: string
                   enum: [voter, stand-by, spare]
+                follows:
+                  description: >-
+                    The member from which it receives changes: the leader, or a member that relays for it. Absent on the leader,
+                    and while it is offline.
+                  type: string
+                  x-muster-ref: { kind: Member, rename: follow }
                 architecture:
                   description: The host's architecture as the kernel names it, such as x86_64 or aarch64.
                   type: string

@@ -1,4 +1,6 @@
 import { mapBackupTimes } from '../api/cluster/backup-times.ts';
+import { isWitness } from '../api/cluster/witness.ts';
+import type { Member } from '../api/generated/member.ts';
 import { systemClock } from '../base/clock.ts';
 import { ignoreReasons } from '../api/api-error.ts';
 import type { MaintenanceReviewSpec, MaintenanceReviewStatus } from '../api/generated/maintenance-review.ts';
@@ -40,10 +42,12 @@ export async function explainLoss(
   const { clusterApi, signal } = connection;
   if (member !== undefined && failureDomain !== undefined)
     throw new UsageError('name a member or a failure domain, not both');
-  if (member !== undefined) await requireMember(connection, member);
+  const listed = await clusterApi.list(members, {}, signal).catch(ignoreReasons('Forbidden'));
+  if (member !== undefined) requireMember(listed?.items, member);
+  const witnesses = new Set(listed?.items.filter(isWitness).map(({ metadata }) => metadata.name));
   const specs: readonly MaintenanceReviewSpec[] =
     (member ?? failureDomain) === undefined
-      ? (await clusterApi.list(members, {}, signal)).items.map(({ metadata }) => ({
+      ? (listed ?? (await clusterApi.list(members, {}, signal))).items.map(({ metadata }) => ({
           action: 'Fail',
           member: metadata.name,
         }))
@@ -60,16 +64,15 @@ export async function explainLoss(
   }
   process.stdout.write(
     output === 'table'
-      ? losses.map((one) => formatLoss(one, systemClock.now())).join('\n')
+      ? losses.map((one) => formatLoss(one, witnesses, systemClock.now())).join('\n')
       : formatWhole({ losses }, output),
   );
   process.exitCode = Math.max(...losses.map(exitCodeOf));
 }
 
 /** A review would wait for an unknown member until it stalls. */
-async function requireMember({ clusterApi, signal }: ClusterConnection, name: string): Promise<void> {
-  const listed = await clusterApi.list(members, {}, signal).catch(ignoreReasons('Forbidden'));
-  const names = listed?.items.map(({ metadata }) => metadata.name);
+function requireMember(known: readonly Member[] | undefined, name: string): void {
+  const names = known?.map(({ metadata }) => metadata.name);
   if (names?.includes(name) === false)
     throw new Error(`member "${name}" does not exist; ${nameKnown(name, names)}`);
 }
@@ -107,9 +110,9 @@ function exitCodeOf({ keepsQuorum, outages, unmet = [] }: LossReport): number {
   return outages > 0 ? 3 : 0;
 }
 
-function formatLoss(loss: LossReport, nowMs: number): string {
+function formatLoss(loss: LossReport, witnesses: ReadonlySet<string>, nowMs: number): string {
   const { failureDomain, forwards = [], instances, keepRunning, notListed, quorumProblem, unmet = [] } = loss;
-  const names = loss.members.join(', ');
+  const names = loss.members.map((name) => (witnesses.has(name) ? `${name} (the witness)` : name)).join(', ');
   const what = failureDomain === undefined ? `member ${names}` : `failure domain ${failureDomain} (${names})`;
   const rows = instances.map((one) => [
     one.stopped === true ? `${one.name} (stopped)` : one.name,

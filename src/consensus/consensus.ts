@@ -3,6 +3,7 @@ import type { Logger } from '../base/logger.ts';
 import type { MemberListenerRoutes } from './link/member-listener.ts';
 import type { HostPort } from './link/split-address.ts';
 import type { TlsMaterial } from './link/pinned-tls.ts';
+import type { RoleSource } from './membership/assigned-roles.ts';
 import type { Membership, Peer } from './membership/membership.ts';
 import type { LeaderReports } from './peer/leader-reports.ts';
 import type { DiskGauge } from './space/disk-gauge.ts';
@@ -27,6 +28,7 @@ export interface ConsensusOptions {
   readonly keptPrefixes?: KeptPrefixes;
   /** Returns a member's database role according to this member's copy of the store. Only a voter's node knows its own. */
   readonly readRole?: (store: StoreReader, member: string) => string | undefined;
+  readonly assignedRoles?: RoleSource;
   readonly clock: Clock;
   readonly logger: Logger;
 }

@@ -158,9 +158,9 @@ class MemberConsensus implements Consensus {
     parts.leaderLink.start();
     this.#onClose(() => parts.leaderLink.close());
 
-    const running = this.#takeOffice({ ...parts, engine, peers });
+    const running = this.#startMembership({ ...parts, engine, peers });
     this.#running = running;
-    this.#onClose(() => running.office.handOver());
+    this.#onClose(() => running.handover.handOver());
     const registration = registerSelf({ self, store: this.store, bootstrap, clock, logger });
     this.#onClose(() => registration.close());
     if (!bootstrap) return;
@@ -168,7 +168,7 @@ class MemberConsensus implements Consensus {
     await registration.done(deadline.signal);
   }
 
-  #takeOffice({ engine, peers, keeper, server, leaderLink }: Roles & Wired): Running {
+  #startMembership({ engine, peers, keeper, server, leaderLink, assignedRoles }: Roles & Wired): Running {
     const { self, clock, logger } = this.#options;
     const { database } = engine;
     const departures = this.#departures;
@@ -182,23 +182,25 @@ class MemberConsensus implements Consensus {
       keeper,
       departures,
       heardMs,
+      relays: server.relays,
       clock,
       logger,
     });
     const guard = this.#guardSpace({ membership, keeper, server });
     this.#onClose(keeper.subscribe(() => guard.look()));
     this.#onClose(() => guard.close());
-    const office = new RaftHandover({
+    const handover = new RaftHandover({
       self,
       membership,
       clock,
       logger,
       isLeading: () => store.leadership.leadingTerm !== undefined,
       followers: () => server.followers(),
+      isWitness: (name) => assignedRoles.has(name, 'witness'),
       announce: (limitMs) => departures.announce(self.name, limitMs),
       reportLeader: (isElecting, signal) => leaderLink.leave(isElecting, signal),
     });
-    return { engine, membership, keeper, server, guard, office };
+    return { engine, membership, keeper, server, guard, handover };
   }
 
   async #startEngine(peers: PeerDirectory, networkLatencyMs: number): Promise<Engine> {
@@ -234,7 +236,7 @@ class MemberConsensus implements Consensus {
   }
 
   leave(): Promise<void> {
-    return this.#started.office.leave();
+    return this.#started.handover.leave();
   }
 
   onApiConnection(serve: MemberListenerRoutes['api']): void {
@@ -325,7 +327,7 @@ interface Running {
   readonly keeper: LeadershipManager;
   readonly server: PeerServer;
   readonly guard: SpaceGuard;
-  readonly office: RaftHandover;
+  readonly handover: RaftHandover;
 }
 
 /** Throws if node 1 has lost its database. Given an empty directory, dqlite would bootstrap a second cluster under that ID. */

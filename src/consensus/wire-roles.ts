@@ -1,5 +1,6 @@
 import type { ConsensusOptions } from './consensus.ts';
 import type { Engine } from './engine/engine.ts';
+import { AssignedRoles } from './membership/assigned-roles.ts';
 import type { Departures } from './membership/departures.ts';
 import type { Peer, PeerDirectory } from './membership/membership.ts';
 import { LeaderLink } from './peer/leader-link.ts';
@@ -38,6 +39,7 @@ export interface Roles {
   readonly keeper: LeadershipManager;
   readonly server: PeerServer;
   readonly leaderLink: LeaderLink;
+  readonly assignedRoles: AssignedRoles;
 }
 
 // A new leader waits for the previous leader's lease to expire, so all members must use the same value, across releases
@@ -71,6 +73,8 @@ export function wireRoles(options: ConsensusOptions, deps: RoleDeps): Roles {
     isDiskFull: () => disk.report.level === 'full',
     readRole: () => roleOf(self.name),
   });
+  const assignedRoles = new AssignedRoles();
+  if (options.assignedRoles !== undefined) assignedRoles.follow(state, options.assignedRoles);
   const timing = defaultPeerTiming;
   onClose(
     keeper.subscribe(() => {
@@ -94,6 +98,7 @@ export function wireRoles(options: ConsensusOptions, deps: RoleDeps): Roles {
     },
     takeReport: deps.reports.take,
     directSpares,
+    assignedRoles,
     onDiskLevels: () => deps.findGuard()?.look(),
   });
   onClose(() => server.close());
@@ -109,6 +114,7 @@ export function wireRoles(options: ConsensusOptions, deps: RoleDeps): Roles {
     random: Math.random,
     firstHub: peers.list().length > usualReplicas + directSpares ? peers.list()[0]?.name : undefined,
     onHub: deps.onHub,
+    assignedRoles,
     isLeading: () => keeper.term !== undefined,
     leaderHint: () => keeper.databaseLeaderId,
     isStandBy: () => keeper.role === 'stand-by',
@@ -119,7 +125,7 @@ export function wireRoles(options: ConsensusOptions, deps: RoleDeps): Roles {
     onSpace: (level) => deps.findGuard()?.inherit(level),
   });
   onClose(disk.subscribe(() => leaderLink.reportDiskLevel()));
-  return { keeper, server, leaderLink };
+  return { keeper, server, leaderLink, assignedRoles };
 }
 
 function chooseLeaseMs({ readLeaseMs, networkLatencyMs }: ConsensusOptions['timing'] = {}): number {

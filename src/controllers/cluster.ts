@@ -29,6 +29,7 @@ const lookEveryMs = 30_000;
 
 const isOtherPeer = differsIn(({ spec, status }: Member) => [
   spec.address,
+  spec.roles,
   status?.address,
   status?.wireGuardKey,
 ]);

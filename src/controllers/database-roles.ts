@@ -173,6 +173,7 @@ function holderOf(
     ...standing,
     isEvacuated: evacuated || (member !== undefined && isDeleting(member.metadata)),
     isControlPlane: roles.includes('control-plane'),
+    isWitness: roles.includes('witness'),
     failureDomain,
   };
 }

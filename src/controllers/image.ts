@@ -1,3 +1,4 @@
+import { isWitness } from '../api/cluster/witness.ts';
 import type { Image } from '../api/generated/image.ts';
 import { images as resource } from '../api/generated/resources.ts';
 import type { Snapshot } from '../api/generated/snapshot.ts';
@@ -43,6 +44,7 @@ export function createImageController(world: World, tools: ControllerTools): Con
     remove: ({ metadata }, signal) =>
       clusterApi.delete(resource, metadata, { resourceVersion: metadata.resourceVersion ?? '' }, signal),
     hasMember: world.hasMember,
+    isWitness: (name) => isWitness(informers.members.get(name)),
     minimalReplica: () => world.settings().imagesMinimalReplica,
     listUsingMembers: () =>
       [...references.instancesOf(resource, image.metadata), ...listAwaiting(image)].flatMap(({ status }) =>

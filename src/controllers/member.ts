@@ -1,3 +1,4 @@
+import { hasFeature } from '../api/cluster/features.ts';
 import { findShutdown } from '../api/cluster/shutdown.ts';
 import { isTrue } from '../api/conditions.ts';
 import { coldStartMs } from '../api/defaults.ts';
@@ -78,6 +79,8 @@ export function createMemberController(
     isShuttingDown: () => findShutdown(clusters.get(clusterName)) !== undefined,
     clusterLevel: () => clusters.get(clusterName)?.status?.featureLevel,
     nodeOf: database.nodeOf,
+    upstreamOf: (member) =>
+      hasFeature(clusters.get(clusterName)?.status, 'relayStatus') ? database.upstreamOf(member) : undefined,
     countInstances: (member) => ledger.keysOn(member).length,
     offerToken: control.offerJoinToken,
     isInDatabase: (member) => database.nodes() && database.nodeOf(member) !== undefined,
@@ -144,6 +147,7 @@ function isShownWrongly({ metadata: { name }, status }: Member, deps: MemberDeps
   return (
     (isSilent && isShownOnline) ||
     (isHeard && !isSilent && (!isShownOnline || status?.awaitedSince !== undefined)) ||
+    (node !== undefined && isShownOnline && status?.follows !== deps.upstreamOf?.(name)) ||
     (node !== undefined && (node.role !== status?.databaseRole || node.isLeader !== isShownLeading))
   );
 }

@@ -1,4 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
+import { withoutWitnesses } from '../api/cluster/witness.ts';
 import type { Member } from '../api/generated/member.ts';
 import type { Network } from '../api/generated/network.ts';
 import type { Profile } from '../api/generated/profile.ts';
@@ -46,7 +47,7 @@ export function createNetworkController(world: World, tools: ControllerTools): C
     claims,
     getCluster: () => informers.clusters.get(clusterName),
     listOnlineMembers: () => listTakingPart(network, listOnlineMembers()),
-    listMembers: () => members.list(),
+    listMembers: () => withoutWitnesses(members.list()),
     getNetwork: (name) => networks.get(name),
     hasAcl: (entry) => informers.acls.get(keyOfNetworkAcl(entry)) !== undefined,
     hasMember: world.hasMember,
@@ -130,6 +131,7 @@ const isOtherWiring = differsIn(({ spec }: Profile) => spec.devices);
 
 const isOtherAddress = differsIn(({ spec, status }: Member) => [
   spec.address,
+  spec.roles,
   status?.address,
   status?.addresses,
 ]);

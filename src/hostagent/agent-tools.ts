@@ -19,6 +19,8 @@ export interface AgentTools {
   readonly clusterApi: ClusterApi;
   /** Absent where the agent runs without other members. */
   readonly sendReport?: (report: MemberReport, signal: AbortSignal) => Promise<boolean>;
+  /** Whether this member must run nothing. Absent where the agent runs without other members. */
+  readonly isInWitnessMode?: () => boolean;
   readonly events: Pick<EventRecorder, 'record'>;
   readonly clock: Clock;
   readonly random: Random;

@@ -11,12 +11,13 @@ import { InputSources } from './instance/inputs/input-sources.ts';
 import { ownerOfVolume, namespaceOfVolume } from './instance/names.ts';
 import { correctStaleReports } from './instance/status/correct-stale-reports.ts';
 import { runDriftLoop } from './loops/drift-loop.ts';
+import { isInWitnessMode, onWitnessRole } from './member/witness-mode.ts';
 import { Arrivals } from './move/arrivals.ts';
 import { createJobs } from './jobs.ts';
 import { keyOfVolumeId } from './volume/volume-id.ts';
 import type { HostAgentDeps } from './host-agent-deps.ts';
 import { createLoops } from './loops/create-loops.ts';
-import { ownKeys } from '../runtime/key-stream.ts';
+import { ownKeys, mergeKeys } from '../runtime/key-stream.ts';
 import { queueOf } from './loops/loop.ts';
 import { createVirtualAddressAgent } from './virtual-address/virtual-address-agent.ts';
 import { runBetweenShutdowns } from './shutdown/follow-cluster-shutdown.ts';
@@ -30,8 +31,9 @@ const leftoversRetryMs = 10_000;
  * Reconciles the objects that are assigned to this host, until the signal aborts and the last reconcile has ended. The agent
  * adopts whatever already runs, changes nothing before the API has responded, and leaves instances running on exit.
  */
-export async function runHostAgent(deps: HostAgentDeps, signal: AbortSignal): Promise<void> {
-  const informers = createInformers(deps.createInformer, deps.memberName);
+export async function runHostAgent(given: HostAgentDeps, signal: AbortSignal): Promise<void> {
+  const informers = createInformers(given.createInformer, given.memberName);
+  const deps = { ...given, isInWitnessMode: () => isInWitnessMode(informers, given.memberName) };
   for (const informer of Object.values(informers)) informer.start(signal);
   deps.sharePools?.(informers.pools);
   // The other informers are not awaited: a leader on an earlier release may not know their kinds, or moves.
@@ -63,7 +65,7 @@ async function keepVirtualAddress(
     1,
     createVirtualAddressAgent({ ...deps, ...informers, driver }),
   );
-  ownKeys(informers.clusters).feed(queue, signal);
+  mergeKeys(ownKeys(informers.clusters), onWitnessRole(informers, informers.clusters)).feed(queue, signal);
   watchServices(deps.clock, deps.host.places.virtualAddress, () => queue.addAfter(clusterName, 500), signal);
   await queue.run(signal);
   // Lets another member take over the virtual address at once, instead of after a timeout.
@@ -87,6 +89,8 @@ async function runLoops(deps: HostAgentDeps, informers: AgentInformers, signal: 
   const loops = createLoops({ ...deps, arrivals, fetches, inputSources }, informers, jobs, importJobs);
   inputSources.onChange = (key) => loops.instances.queue.add(key);
   for (const { queue, keys } of Object.values(loops)) keys.feed(queue, signal);
+  for (const kind of ['networks', 'pools', 'zones'] as const)
+    onWitnessRole(informers, informers[kind]).feed(loops[kind].queue, signal);
   host.instances.watchExits((hostName) => {
     addInstance(loops.instances.queue, hostName);
   }, signal);

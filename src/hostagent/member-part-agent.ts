@@ -75,6 +75,8 @@ class MemberPartAgent<T extends WithMemberParts<Part>, Part extends MemberPart, 
     }
     if (stored === undefined) return this.#removeUnknown(name, record, signal);
     const own = record?.uid === stored.metadata.uid ? record : undefined;
+    if (this.#tools.isInWitnessMode?.() === true)
+      return (await this.#remove(stored, own, signal)) ?? { recheckMs: resyncMs };
     if (!mayTearDown(stored) || this.#kind.isUsedHere(stored)) {
       if (record !== own) return this.#replace(stored, record, signal);
       return this.#keep(stored, own, signal);

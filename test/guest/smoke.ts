@@ -5,7 +5,7 @@ import { useGuestMember } from '../support/guest/guest-member.ts';
 // Each command takes many seconds under emulation, so the cases share one container.
 const guest = useGuestHost();
 const { run } = guest;
-const { dataDir, muster } = useGuestMember(guest);
+const { dataDir, muster, request } = useGuestMember(guest);
 // lxc starts in a fiftieth of the time that muster needs.
 const lxc = (line: string): string =>
   run(`HOME=/tmp LXD_DIR=${dataDir}/lxd /mnt/build/lxd/usr/bin/lxc ${line} </dev/null`);
@@ -55,5 +55,31 @@ describe('a member with the kernel modules of Debian', function () {
     const survey = `ip link set eth1 up
       for id in 10 20; do ip addr add 10.7.$id.5/24 dev eth1; ping -c1 -W3 10.7.$id.9 >/dev/null && echo yes || echo no; done`;
     assert.equal(inside(survey), 'yes\nno\n');
+  });
+
+  // A second musterd would double the time, so a namespace plays the other member. `gre-members.ts` has two real ones.
+  it("carries an instance's packets through a GRE tunnel", async () => {
+    run('modprobe ip_gre; ip addr add 192.0.2.1/24 dev wire0; ip -n lan addr add 192.0.2.2/24 dev wire1');
+    const create = (kind: string, name: string, spec: object) =>
+      request('POST', `${kind.toLowerCase()}s`, {
+        apiVersion: 'muster.dev/v1alpha1',
+        kind,
+        metadata: { name },
+        spec,
+      });
+    await create('Member', 'n2', { address: '192.0.2.2:8443' });
+    await create('Network', 'fabric', {
+      type: 'bridge',
+      bridge: { mode: 'gre' },
+      ipv4: { address: '10.8.0.1/24' },
+      members: [{ name: 'n1', tunnelAddress: '192.0.2.1' }],
+    });
+    lxc('config device add web eth2 nic network=fabric name=eth2 ipv4.address=10.8.0.5');
+    waitInside('ip link show eth2');
+    const key =
+      /okey (\S+)/.exec(run('ip -d link show type gretap'))?.[1] ?? assert.fail('there is no tunnel');
+    run(`ip -n lan link add far up type gretap local 192.0.2.2 remote 192.0.2.1 key ${key}
+      ip -n lan addr add 10.8.0.9/24 dev far`);
+    inside('ip link set eth2 up; ip addr replace 10.8.0.5/24 dev eth2; ping -c1 -w30 -s1430 10.8.0.9');
   });
 });

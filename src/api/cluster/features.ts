@@ -20,8 +20,10 @@ const features = {
   trash: { level: 5, summary: 'the trash' },
   changeTracking: { level: 6, summary: 'backups and copies that read only what has changed' },
   degradedCondition: { level: 6, summary: 'the condition Degraded' },
+  relayStatus: { level: 6, summary: 'the member that each member follows, in its status' },
   templateRenames: { level: 6, summary: "renames in an InstanceSet's template" },
   trashSwaps: { level: 6, summary: 'swapping a disk with the trash, and strays in the trash' },
+  witnesses: { level: 6, summary: 'witnesses' },
   withVolumes: {
     level: 6,
     summary: 'snapshots, copies, exports and rollbacks of an instance with its volumes',

@@ -1,5 +1,6 @@
 import { findCondition, isTrue, type Conditioned } from '../conditions.ts';
 import type { Member } from '../generated/member.ts';
+import { withoutWitnesses, isWitness } from './witness.ts';
 
 /** A Member condition. It is absent until the host first needs a reboot. */
 export const needsRebootCondition = 'NeedsReboot';
@@ -35,15 +36,18 @@ export function findUpgradeRefusal(members: readonly Member[], allowDowntime: bo
   const unable = members.find(({ status }) => isTrue(status, 'Online') && status?.canUpdate !== true);
   if (unable !== undefined)
     return `member ${unable.metadata.name} was not installed from the package, or its host has no systemd: evacuate and update it by hand`;
-  return members.length === 1 && !allowDowntime
-    ? 'upgrading the only member stops its instances and the API; set spec.upgrade.allowDowntime to allow that'
+  return withoutWitnesses(members).length === 1 && !allowDowntime
+    ? 'upgrading the only member that runs instances stops them; set spec.upgrade.allowDowntime to allow that'
     : undefined;
 }
 
-/** Returns the remaining members in upgrade order. The leader comes last, so that the leadership changes only once. */
+/**
+ * Returns the remaining members in upgrade order. A witness comes first, because a failed update stops no instance there. The
+ * leader comes last, so that the leadership changes only once.
+ */
 export function orderUpgrade(members: readonly Member[], done: readonly string[]): readonly Member[] {
   const leads = ({ status }: Member): number => Number(status?.roles?.includes('database-leader') === true);
   return members
     .filter(({ metadata }) => !done.includes(metadata.name))
-    .toSorted((a, b) => leads(a) - leads(b));
+    .toSorted((a, b) => Number(isWitness(b)) - Number(isWitness(a)) || leads(a) - leads(b));
 }

@@ -34,11 +34,11 @@ export interface MemberSpec {
    */
   failureDomain?: string | undefined;
   /**
-   * Manually assigned roles. Database roles are assigned automatically, and shown in status.roles. If three or more members have control-plane, only those get database roles. event-hub is accepted for compatibility: every member receives all events without it. ovn-chassis marks a gateway for OVN networks; if no member has it, all are gateways.
+   * Manually assigned roles. Database roles are assigned automatically, and shown in status.roles. If three or more members have control-plane, only those get database roles. If members with event-hub are online, only they relay changes to the members without the database. ovn-chassis marks a gateway for OVN networks; if no member has it, all are gateways. A witness votes in the database and runs nothing, but it holds all keys.
    *
    * @maxItems 3
    */
-  roles?: ('control-plane' | 'ovn-chassis' | 'event-hub')[] | undefined;
+  roles?: ('control-plane' | 'ovn-chassis' | 'event-hub' | 'witness')[] | undefined;
   /**
    * The cluster groups that it belongs to, at least one. Default: the group "default". LXD: groups.
    *
@@ -147,6 +147,10 @@ export interface MemberStatus {
    * Its Raft role. voter: replicates the database and votes. stand-by: only replicates it. spare: does neither.
    */
   databaseRole?: ('voter' | 'stand-by' | 'spare') | undefined;
+  /**
+   * The member from which it receives changes: the leader, or a member that relays for it. Absent on the leader, and while it is offline.
+   */
+  follows?: string | undefined;
   /**
    * The host's architecture as the kernel names it, such as x86_64 or aarch64.
    */

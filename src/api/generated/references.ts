@@ -138,6 +138,7 @@ export const referenceFields: Readonly<Record<string, readonly ReferenceField[]>
   ],
   Member: [
     {"path":["spec","groups","*"],"kinds":["ClusterGroup"],"rename":"follow","deletion":"warn"},
+    {"path":["status","follows"],"kinds":["Member"],"rename":"follow"},
   ],
   NetworkACL: [
     {"path":["spec","ingress","rules","*","from","*","addressSet"],"kinds":["NetworkAddressSet"],"deletion":"warn"},

@@ -1,3 +1,4 @@
+import { isWitness } from '../cluster/witness.ts';
 import { findCondition, type ConditionText } from '../conditions.ts';
 import type { Member, MemberStatusStray, MemberStatusStrayVolume } from '../generated/member.ts';
 import { assumeNoStraysAnnotation, discardAnnotation } from '../names.ts';
@@ -24,9 +25,10 @@ export const straysNotReported: ConditionText = {
 };
 
 /** Whether the member's host may be running instances that are neither in the database nor in its list of strays. */
-export function mayHideStrays({ metadata, status }: Member): boolean {
+export function mayHideStrays({ metadata, spec, status }: Member): boolean {
   return (
     findCondition(status, straysCondition)?.status === 'Unknown' &&
+    !isWitness({ spec }) &&
     metadata.deletionTimestamp === undefined &&
     metadata.annotations?.[assumeNoStraysAnnotation] !== 'true'
   );

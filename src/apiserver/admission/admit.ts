@@ -62,6 +62,7 @@ import { admitVolumeSchedule, admitVolumeSize } from './volume.ts';
 import { admitBootAfter } from './boot-cycle.ts';
 import { admitEncryption } from './encryption.ts';
 import { admitShutdown } from './shutdown.ts';
+import { admitWitnessRole, admitWorkloadOnWitness } from './witness.ts';
 
 /** The Cluster object holds all cluster settings, such as the number of voters, so it cannot be deleted. */
 const admitSettings: AdmissionRule = ({ operation, kind, place }) => {
@@ -119,6 +120,8 @@ const rules: readonly AdmissionRule[] = [
   admitMarks,
   admitMemberChange,
   admitEvacuation,
+  admitWitnessRole,
+  admitWorkloadOnWitness,
   admitTemplateVersion,
   admitInstanceSet,
   admitBootAfter,

@@ -1,4 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
+import { withoutWitnesses } from '../../api/cluster/witness.ts';
 import { isTrue } from '../../api/conditions.ts';
 import type { Cluster } from '../../api/generated/cluster.ts';
 import { clusters, members, networks } from '../../api/generated/resources.ts';
@@ -34,8 +35,7 @@ export const admitEncryption: AdmissionRule = ({ kind, object, place, stored }, 
   }
   const before = findWireGuardPort(stored as Cluster | undefined); // validated when it was stored
   if (port === undefined || port === before) return undefined;
-  const lacking = view
-    .list(members)
+  const lacking = withoutWitnesses(view.list(members))
     .filter(({ status }) => before === undefined && isTrue(status, 'Online') && status?.hasWireGuard !== true)
     .map(({ metadata }) => metadata.name);
   const problem =

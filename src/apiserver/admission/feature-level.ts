@@ -197,6 +197,8 @@ export const gatedFields: readonly GatedField[] = [
   [6, backupSchedules, 'status', 'lockedUntil'],
   [6, backupSchedules, 'status', 'versionList'],
   [6, storagePools, 'spec', 'members', '*', 'size'],
+  [6, members, 'spec', 'roles', '*', /^witness$/],
+  [6, members, 'status', 'follows'],
   [6, instances, 'status', 'swap'],
   [6, storageVolumes, 'status', 'swap'],
   [6, storageVolumes, 'status', 'setBackEpoch'],

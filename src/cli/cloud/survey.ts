@@ -1,4 +1,5 @@
 import type { HostDisk, HostResources } from '../../api/cluster/host-resources.ts';
+import { withoutWitnesses } from '../../api/cluster/witness.ts';
 import { isTrue } from '../../api/conditions.ts';
 import { humanizeBytes } from '../../api/formats/quantity.ts';
 import type { CephCluster } from '../../api/generated/ceph-cluster.ts';
@@ -61,7 +62,7 @@ export async function readObjects({ clusterApi, signal }: ClusterConnection): Pr
 export async function takeSurvey(connection: ClusterConnection, only?: string): Promise<Survey> {
   const { clusterApi, signal } = connection;
   const objects = await readObjects(connection);
-  const names = objects.members
+  const names = withoutWitnesses(objects.members)
     .filter(({ metadata, status }) => isTrue(status, 'Online') && metadata.deletionTimestamp === undefined)
     .map(({ metadata }) => metadata.name)
     .filter((name) => name === (only ?? name));

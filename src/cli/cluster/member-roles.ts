@@ -27,7 +27,7 @@ export async function removeRoles(
 
 type GivenRole = NonNullable<MemberSpec['roles']>[number];
 
-const givenRoles: readonly GivenRole[] = ['control-plane', 'ovn-chassis', 'event-hub'];
+const givenRoles: readonly GivenRole[] = ['control-plane', 'ovn-chassis', 'event-hub', 'witness'];
 const automaticRoles = ['database-leader', 'database-voter', 'database-standby', 'database'];
 
 /** Returns the member's manually assigned roles plus the requested ones, validated by LXD's rules. */

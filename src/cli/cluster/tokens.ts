@@ -20,14 +20,16 @@ import type { ClusterConnection } from '../shared/cluster-connection.ts';
 export async function addMember(
   { clusterApi, endpoint, signal }: ClusterConnection,
   name: string,
-  flags: GlobalFlags & { readonly quiet?: boolean },
+  flags: GlobalFlags & { readonly quiet?: boolean; readonly witness?: boolean },
 ): Promise<void> {
   const caPem = await fetchSigningAuthority(endpoint, systemClock, signal);
   const deps = { clusterApi, caPem, clock: systemClock };
-  const token = await issueJoinToken(deps, name, signal).catch((error: unknown) => {
-    if (error instanceof JoinTokenError) throw new UsageError(error.message);
-    throw error;
-  });
+  const token = await issueJoinToken(deps, name, signal, { isWitness: flags.witness === true }).catch(
+    (error: unknown) => {
+      if (error instanceof JoinTokenError) throw new UsageError(error.message);
+      throw error;
+    },
+  );
   const expiry = token.expiresAt === '' ? 'it does not expire' : `valid until ${token.expiresAt}`;
   if (flags.quiet !== true) console.error(`Member ${name} join token (single use, ${expiry}):`);
   process.stdout.write(`${encodeJoinToken(token)}\n`);

@@ -1,11 +1,12 @@
 import { isApiError } from '../../api/api-error.ts';
+import { isWitness, withoutWitnesses } from '../../api/cluster/witness.ts';
 import { describeError } from '../../base/describe-error.ts';
 import { checkHostSettings } from '../../base/host-checks/check-host-settings.ts';
 import { withCluster } from '../shared/cluster-connection.ts';
 import { bad, exitCodeOf, formatFindings, type Finding } from './finding.ts';
 import { evaluateCluster, quorumHelp, type ClusterReading } from './evaluate-cluster.ts';
 import { evaluateHostChecks } from './evaluate-host-checks.ts';
-import { evaluateHost } from './evaluate-host.ts';
+import { evaluateHost, evaluateDatabaseHost } from './evaluate-host.ts';
 import { evaluateSecureBoot, readSecureBootTemplate } from './evaluate-secure-boot.ts';
 import { isNoQuorum, readCluster } from './read-cluster.ts';
 import { readHost, readLocalSettings } from './read-host.ts';
@@ -39,10 +40,10 @@ export async function listFindings(flags: Omit<DoctorFlags, 'output'>): Promise<
     examineCluster(flags),
   ]);
   const ownName = host.member?.name;
-  const instanceCount = members.find(({ metadata }) => metadata.name === ownName)?.status?.instanceCount ?? 0;
-  const local = checkHostSettings(settings, instanceCount);
+  const own = members.find(({ metadata }) => metadata.name === ownName);
+  const local = isWitness(own) ? [] : checkHostSettings(settings, own?.status?.instanceCount ?? 0);
   return [
-    ...evaluateHost(host),
+    ...(isWitness(own) ? evaluateDatabaseHost(host) : evaluateHost(host)),
     ...findings,
     ...evaluateHostChecks({ local, ownName, members }),
     ...evaluateSecureBoot(await readSecureBootTemplate(), instances),
@@ -77,7 +78,7 @@ async function examineVm(
       ),
     ];
   using interrupt = deferSignals(endingSignals);
-  const chosen = chooseMembers(members, ownName);
+  const chosen = chooseMembers(withoutWitnesses(members), ownName);
   return await withCluster(
     kubeconfig,
     (connection) => tryVm(connection, chosen, bios === true ? 'BIOS' : 'UEFI', interrupt.signal),

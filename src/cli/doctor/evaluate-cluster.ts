@@ -1,4 +1,5 @@
 import { rotationCondition, memberRotationCondition } from '../../api/cluster/authority.ts';
+import { withoutWitnesses } from '../../api/cluster/witness.ts';
 import { findCondition, type Conditioned, clockCondition, degradedCondition } from '../../api/conditions.ts';
 import type { BackupSchedule } from '../../api/generated/backup-schedule.ts';
 import type { CephCluster } from '../../api/generated/ceph-cluster.ts';
@@ -23,6 +24,7 @@ import { keyOf, keyInNamespaceOf } from '../../api/resource.ts';
 import { isProblem, statusSummaryOf } from '../../api/status-summary.ts';
 import { systemClock } from '../../base/clock.ts';
 import { evaluateEncryption } from './evaluate-encryption.ts';
+import { evaluateWitnesses } from './evaluate-witnesses.ts';
 import { bad, good, warning, type Finding } from './finding.ts';
 import { evaluateCeph } from './evaluate-ceph.ts';
 import { evaluateBackups, evaluateUpgrade, evaluateTrash, evaluateHold } from './evaluate-maintenance.ts';
@@ -59,14 +61,15 @@ export function evaluateCluster(reading: ClusterReading): readonly Finding[] {
   if (reading.lacksQuorum === true) return evaluateWithoutQuorum(reading);
   const findings = [
     evaluateQuorum(reading),
+    ...evaluateWitnesses(reading.members),
     ...evaluateAuthority(reading),
     ...evaluateAcme(reading),
     ...reading.members.map((member) => evaluateMember(member, reading)),
     ...reading.members.flatMap(evaluateDisk),
     ...reading.members.flatMap(evaluateAddresses),
     ...reading.members.flatMap(evaluateStrays),
-    ...evaluateCeph(reading.ceph, reading.cephDisks ?? [], reading.members.length),
-    ...evaluateZfs(reading.pools ?? [], reading.members),
+    ...evaluateCeph(reading.ceph, reading.cephDisks ?? [], withoutWitnesses(reading.members).length),
+    ...evaluateZfs(reading.pools ?? [], withoutWitnesses(reading.members)),
     ...evaluateEncryption(reading.members, reading.pools ?? []),
     ...evaluateNetworks(reading.networks ?? []),
     ...(reading.replicators ?? []).flatMap(evaluateReplicator),

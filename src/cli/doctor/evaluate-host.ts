@@ -35,10 +35,13 @@ export function evaluateHost(host: HostReading): readonly Finding[] {
     evaluatePackages(host),
     ...evaluateApplications(host),
     evaluateContainers(host),
-    ...evaluateSpace(host),
-    ...evaluateDisk(host),
-    evaluateMember(host),
+    ...evaluateDatabaseHost(host),
   ];
+}
+
+/** Checks what every member needs, even a witness. */
+export function evaluateDatabaseHost(host: HostReading): readonly Finding[] {
+  return [...evaluateSpace(host), ...evaluateDisk(host), evaluateMember(host)];
 }
 
 function evaluateRights({ isRoot, missingPrivileges }: HostReading): Finding {

@@ -68,7 +68,7 @@ function addRoleCommands(cluster: Command): void {
   const role = cluster.command('role').description('manage manually assigned member roles');
   role
     .command('add <member> <roles>')
-    .description('add roles, separated by commas: control-plane, ovn-chassis, event-hub')
+    .description('add roles, separated by commas: control-plane, ovn-chassis, event-hub, witness')
     .action(lazyClusterAction(async () => (await load()).addRoles));
   role
     .command('remove <member> <roles>')

@@ -69,6 +69,8 @@ export interface Membership {
    * Empty on followers.
    */
   lastHeard(): ReadonlyMap<string, number>;
+  /** Returns the member through which this one follows the leader, unless it does so directly. */
+  findRelay(member: string): string | undefined;
   /** Calls back after each change of nodes or roles through this member. Returns a function that unsubscribes. */
   subscribe(changed: () => void): () => void;
   /** The members that have announced a stop to this leader. Their roles are reassigned first. */

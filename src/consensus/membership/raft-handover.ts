@@ -10,6 +10,7 @@ export interface RaftHandoverOptions {
   readonly isLeading: () => boolean;
   /** Returns this leader's followers, longest-connected first. */
   readonly followers: () => readonly string[];
+  readonly isWitness?: (member: string) => boolean;
   /** On the leader: announces that this member is stopping. Returns whether its vote was handled within the limit. */
   readonly announce: (limitMs: number) => Promise<boolean>;
   /** Notifies the leader that this member is stopping. Returns whether the leader has handled its vote. */
@@ -24,7 +25,7 @@ const leaveLimitMs = 15_000;
 // Includes the time to connect to a candidate that has just come back.
 const replaceLimitMs = 6_000;
 const handOverLimitMs = 3_000;
-const heirSilenceMs = 3_000; // a voter that was silent for longer would not take over
+const successorSilenceMs = 3_000; // a voter that was silent for longer would not take over
 
 /** Hands over a member's Raft duties before it stops. No method rejects, because the member stops in any case. */
 export class RaftHandover {
@@ -39,7 +40,7 @@ export class RaftHandover {
     const { clock, logger, membership, isLeading, reportLeader } = this.#options;
     if (membership.peers.list().length < 2) return;
     const startedMs = clock.monotonicMs();
-    using deadline = createDeadline(clock, leaveLimitMs, 'leaving office');
+    using deadline = createDeadline(clock, leaveLimitMs, 'handing over before a stop');
     try {
       // If this member leads and found no spare voter to replace it, do not ask the next leader, which would find none either.
       const wasLeading = isLeading();
@@ -57,7 +58,7 @@ export class RaftHandover {
   async handOver(): Promise<void> {
     if (!this.#options.isLeading()) return;
     try {
-      await this.#transferToHeir();
+      await this.#transferToSuccessor();
     } catch (error) {
       // The other members may be stopping or gone too. Any that remain hold an election.
       const fields = { cause: describeError(error) };
@@ -81,8 +82,8 @@ export class RaftHandover {
     return (await countVoters()) > before;
   }
 
-  async #transferToHeir(): Promise<void> {
-    const { clock, membership, followers } = this.#options;
+  async #transferToSuccessor(): Promise<void> {
+    const { clock, membership, followers, isWitness } = this.#options;
     using deadline = createDeadline(clock, handOverLimitMs, 'handing leadership over');
     const nodes = await membership.listNodes(deadline.signal);
     const heard = membership.lastHeard();
@@ -91,10 +92,11 @@ export class RaftHandover {
       .map(({ name }) => name);
     // Prefer the longest-connected follower. A node that has just returned may not yet have reached the other voters, and
     // would lose its first election.
-    const heir = followers().find((name) => {
+    const candidates = followers().filter((name) => {
       const isStaying = !membership.departures.names.has(name);
-      return isStaying && voters.includes(name) && (heard.get(name) ?? Infinity) < heirSilenceMs;
+      return isStaying && voters.includes(name) && (heard.get(name) ?? Infinity) < successorSilenceMs;
     });
-    if (heir !== undefined) await membership.transferLeadership(heir, deadline.signal);
+    const successor = candidates.find((name) => isWitness?.(name) !== true) ?? candidates[0];
+    if (successor !== undefined) await membership.transferLeadership(successor, deadline.signal);
   }
 }

@@ -33,6 +33,7 @@ export interface RaftMembershipOptions {
   readonly keeper: LeadershipManager;
   readonly departures: Departures;
   readonly heardMs: () => ReadonlyMap<string, number>;
+  readonly relays: ReadonlyMap<string, string>;
   readonly clock: Clock;
   readonly logger: Logger;
 }
@@ -189,6 +190,10 @@ export class RaftMembership implements Membership {
     const { keeper, clock } = this.#options;
     using deadline = createDeadline(clock, transferLimitMs, `transferring leadership to member ${name}`);
     await keeper.handOver(name, () => database.transfer(id, deadline.signal));
+  }
+
+  findRelay(member: string): string | undefined {
+    return this.#options.relays.get(member);
   }
 
   lastHeard(): ReadonlyMap<string, number> {

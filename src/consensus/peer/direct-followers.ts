@@ -1,4 +1,5 @@
 import type { Clock } from '../../base/clock.ts';
+import { AssignedRoles } from '../membership/assigned-roles.ts';
 import type { PeerDirectory } from '../membership/membership.ts';
 import type { DiskLevel } from '../space/disk-level.ts';
 import type { RevisionFeed } from '../store/leading/revision-feed.ts';
@@ -17,6 +18,7 @@ export interface DirectFollowersOptions {
   readonly clock: Clock;
   readonly term: () => { readonly feed: RevisionFeed } | undefined;
   readonly directSpares: number;
+  readonly assignedRoles?: Pick<AssignedRoles, 'has' | 'subscribe'>;
 }
 
 type Connection = Pick<PeerConnection, 'close' | 'isClosed'>;
@@ -35,6 +37,7 @@ export class DirectFollowers {
 
   constructor(options: DirectFollowersOptions) {
     this.#options = options;
+    options.assignedRoles?.subscribe(() => this.#scheduleReview());
   }
 
   /** Returns the followers, longest-connected first. */
@@ -64,15 +67,33 @@ export class DirectFollowers {
   /** Returns the hubs that another spare should follow, or an empty list if the leader serves it directly. */
   listHubsForSpare(): readonly string[] {
     this.#scheduleReview();
-    return this.#listSpares().length < this.#options.directSpares ? [] : this.#listHubs();
+    return this.#listSpares().length < this.#countDirectSpares() ? [] : this.#listHubs();
   }
 
   close(): void {
     this.#cancelReview?.();
   }
 
+  /** Returns the followers with the role `event-hub`, or else all with a replica. A witness may be small or far away. */
   #listHubs(): readonly string[] {
+    const chosen = this.#listEventHubs();
+    if (chosen.length > 0) return chosen;
+    return this.#listReplicas().filter((name) => this.#options.assignedRoles?.has(name, 'witness') !== true);
+  }
+
+  #listEventHubs(): readonly string[] {
+    return this.#listReplicas().filter(
+      (name) => this.#options.assignedRoles?.has(name, 'event-hub') === true,
+    );
+  }
+
+  #listReplicas(): readonly string[] {
     return this.list().flatMap(({ name, hasReplica }) => (hasReplica ? [name] : []));
+  }
+
+  /** Hubs that a user has chosen serve all spares, however small the cluster is. */
+  #countDirectSpares(): number {
+    return this.#listEventHubs().length > 0 ? 0 : this.#options.directSpares;
   }
 
   #listSpares(): readonly (readonly [Connection, Follower])[] {
@@ -87,9 +108,10 @@ export class DirectFollowers {
   }
 
   #review(): void {
-    const { peers, term, directSpares } = this.#options;
+    const { peers, term } = this.#options;
+    const directSpares = this.#countDirectSpares();
     const hubs = this.#listHubs();
-    const spareCount = peers.list().length - 1 - hubs.length;
+    const spareCount = peers.list().length - 1 - this.#listReplicas().length;
     term()?.feed.announceHubs(spareCount > directSpares ? hubs.toSorted() : []);
     const movable = this.#listSpares().filter(([, { isPinned }]) => !isPinned);
     // The disconnect schedules the next review.

@@ -5,6 +5,7 @@ import { createDeadline } from '../../base/deadline.ts';
 import { describeError } from '../../base/describe-error.ts';
 import type { Logger } from '../../base/logger.ts';
 import type { TlsMaterial } from '../link/pinned-tls.ts';
+import { AssignedRoles } from '../membership/assigned-roles.ts';
 import type { Peer, PeerDirectory } from '../membership/membership.ts';
 import type { DiskLevel } from '../space/disk-level.ts';
 import type { CommitTarget, TargetHolder } from '../store/commit-target.ts';
@@ -43,6 +44,7 @@ export interface LeaderLinkOptions extends SearchDeps {
   readonly firstHub: string | undefined;
   /** Called with the hub through which this member now follows. */
   readonly onHub: (hub: Peer) => void;
+  readonly assignedRoles?: AssignedRoles;
 }
 
 const noPayload = new Uint8Array(0);
@@ -74,8 +76,8 @@ export class LeaderLink {
   #successor: string | undefined;
   #upstream: Upstream | undefined;
   #toldReplica = false;
-  /** Whether the connection is to a hub, and was made because this member has no replica. */
-  #isAtHubAsSpare = false;
+  /** The hub that this member is connected to because it has no replica. */
+  #hubAsSpare: string | undefined;
   /** This member is stopping. It keeps following, but the leader no longer counts on it. */
   #isLeaving = false;
   #wake: (() => void) | undefined;
@@ -99,14 +101,16 @@ export class LeaderLink {
   }
 
   start(): void {
-    const unsubscribe = this.#options.subscribe(() => {
+    const review = (): void => {
       if (this.#options.isLeading()) this.#connection?.close(new Error('this member is now the leader'));
       this.#leaveDeposed();
-      if (this.#isAtHubAsSpare && this.#hasReplica())
+      if (this.#hubAsSpare !== undefined && this.#hasReplica())
         this.#connection?.close(new Error('this member has a replica'));
       this.#reportReplica();
       this.#wake?.();
-    });
+    };
+    this.#options.assignedRoles?.subscribe(review);
+    const unsubscribe = this.#options.subscribe(review);
     this.#running = this.#run().finally(unsubscribe);
   }
 
@@ -171,8 +175,21 @@ export class LeaderLink {
     return this.#told !== undefined && this.#told !== this.#lost;
   }
 
+  /** An `event-hub` counts as having a replica: it follows the leader directly, and relays from its copy of the store. */
   #hasReplica(): boolean {
-    return this.#options.leaderHint() !== undefined || this.#options.isStandBy();
+    const { isStandBy, leaderHint, self } = this.#options;
+    return leaderHint() !== undefined || isStandBy() || this.#isEventHub(self.name);
+  }
+
+  #isEventHub(member: string): boolean {
+    return this.#options.assignedRoles?.has(member, 'event-hub') === true;
+  }
+
+  /** Leaves a hub without the role `event-hub` once the leader names hubs that have it. */
+  #leaveUnchosenHub(): void {
+    if (this.#hubAsSpare === undefined || this.#isEventHub(this.#hubAsSpare)) return;
+    if (this.#hubs.some((name) => this.#isEventHub(name)))
+      this.#connection?.close(new Error('this member should follow an event hub'));
   }
 
   /** A voter's node knows no leader during an election, so its stored role and what it last told the leader count too. */
@@ -249,7 +266,10 @@ export class LeaderLink {
     const follower = new FollowerConnection(stream, {
       ...this.#options,
       onSuccessor: (member) => (this.#successor = member),
-      onHubs: (members) => (this.#hubs = members),
+      onHubs: (members) => {
+        this.#hubs = members;
+        if (ask.isDetour !== true) this.#leaveUnchosenHub();
+      },
     });
     const { connection } = follower;
     this.#connection = connection;
@@ -260,7 +280,7 @@ export class LeaderLink {
     } finally {
       connection.close(new Error('nothing to follow here'));
       this.#connection = undefined;
-      this.#isAtHubAsSpare = false;
+      this.#hubAsSpare = undefined;
     }
     if (typeof outcome === 'string') return outcome === 'ended';
     this.#hubs = outcome.hubs;
@@ -288,7 +308,7 @@ export class LeaderLink {
     if (ask.isHub === true && ask.isDetour !== true && this.#hasReplica()) return 'refused';
     using subscription = follower.subscribe();
     this.#toldReplica = this.#hasReplica();
-    this.#isAtHubAsSpare = ask.isHub === true && !this.#toldReplica;
+    this.#hubAsSpare = ask.isHub === true && !this.#toldReplica ? peer.name : undefined;
     const answer = await this.#askToFollow(connection, peer, ask);
     if (answer['hubs'] !== undefined) return { hubs: answer['hubs'] as readonly string[] };
     this.#successor = undefined;
@@ -300,7 +320,7 @@ export class LeaderLink {
       settledRevision: answer['settledRevision'] as number,
     });
     if (ask.isHub !== true || answer['isDirect'] === true) {
-      this.#isAtHubAsSpare = false;
+      this.#hubAsSpare = undefined;
       this.#upstream = { term: target.term, connection, feed: subscription.feed };
       this.#reportReplica();
     } else this.#options.onHub(peer);

@@ -5,6 +5,7 @@ import { createDeadline } from '../../base/deadline.ts';
 import type { Logger } from '../../base/logger.ts';
 import { ConsensusError } from '../consensus-error.ts';
 import { pinnedTlsOptions, presentedKey, peerProtocol, type TlsMaterial } from '../link/pinned-tls.ts';
+import { AssignedRoles } from '../membership/assigned-roles.ts';
 import type { Departures } from '../membership/departures.ts';
 import type { Peer, PeerDirectory } from '../membership/membership.ts';
 import type { DiskLevel } from '../space/disk-level.ts';
@@ -40,6 +41,7 @@ export interface PeerServerOptions {
   readonly upstream: () => Upstream | undefined;
   /** The number of members without a replica that follow the leader directly. The others follow members with one. */
   readonly directSpares: number;
+  readonly assignedRoles?: AssignedRoles;
   /** Notified when members announce a stop, and when they return. */
   readonly departures: Departures;
   /** Called when the followers or their disk levels change. */
@@ -49,6 +51,8 @@ export interface PeerServerOptions {
 export interface PeerServer {
   /** Monotonic time at which each member was last heard over any connection. */
   readonly heardMs: ReadonlyMap<string, number>;
+  /** The hub through which each member last attached to this one. A direct follower has no entry. */
+  readonly relays: ReadonlyMap<string, string>;
   /** Returns the names of the direct followers, longest-connected first. */
   followers(): readonly string[];
   /** Returns the disk levels of the direct followers. */
@@ -80,6 +84,7 @@ export function createPeerServer(options: PeerServerOptions): PeerServer {
 
 class ServerOfPeers implements PeerServer {
   readonly heardMs = new Map<string, number>();
+  readonly relays = new Map<string, string>();
   readonly #options: PeerServerOptions;
   readonly #secureContext: SecureContext;
   readonly #connections = new Map<PeerConnection, Peer>();
@@ -256,6 +261,9 @@ class ServerOfPeers implements PeerServer {
     if (isEarlierSession(String(session), this.#sessions.get(member)))
       throw new ConsensusError('NotLeader', `attaching member ${member}, which has reconnected`);
     this.#sessions.set(member, String(session));
+    const sender = this.#connections.get(connection)?.name ?? member;
+    if (sender === member) this.relays.delete(member);
+    else this.relays.set(member, sender);
     if (isLeaving !== true) this.#options.departures.returned(member);
     this.#closeOthersOf(member, connection);
     // Finish the writes from the member's previous connection first, so that `settledRevision` covers all that committed.

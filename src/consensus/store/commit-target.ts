@@ -19,6 +19,8 @@ export interface CommitTarget {
 /** Holds the current commit target, and lets callers wait for one. */
 export class TargetHolder {
   readonly #clock: Clock;
+  /** The leaders that this member has known and lost since it started. */
+  readonly formerLeaders = new Set<string>();
   readonly #listeners = new Set<() => void>();
   #current: CommitTarget | undefined;
   #lostMs: number;
@@ -49,7 +51,10 @@ export class TargetHolder {
   }
 
   set(target: CommitTarget | undefined): void {
-    if (this.#current !== undefined) this.#lostMs = this.#clock.monotonicMs();
+    if (this.#current !== undefined) {
+      this.#lostMs = this.#clock.monotonicMs();
+      this.formerLeaders.add(this.#current.leader);
+    }
     this.#firstTerm ??= target?.term;
     this.#current = target;
     this.#announce();
@@ -116,6 +121,7 @@ export function createLeadershipView(targets: TargetHolder): LeadershipView {
     get firstTerm() {
       return targets.firstTerm;
     },
+    formerLeaders: targets.formerLeaders,
     get leader() {
       return targets.current?.leader;
     },

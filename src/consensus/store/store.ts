@@ -129,6 +129,8 @@ export interface LeadershipView {
   readonly leadingTerm: number | undefined;
   /** The first term that this member has known since it started. */
   readonly firstTerm?: number | undefined;
+  /** The leaders that this member has known and lost since it started. */
+  readonly formerLeaders?: ReadonlySet<string>;
   /** Name of the member that leads, as far as this one knows. */
   readonly leader: string | undefined;
   /** Calls back now and after each change. Returns a function that unsubscribes. */

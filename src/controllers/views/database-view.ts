@@ -15,6 +15,8 @@ export interface DatabaseControl {
   remove(member: string, signal: AbortSignal, manner: RemovalOptions): Promise<void>;
   /** Returns the milliseconds since each member was last heard. Omits members that this leader has not heard. */
   lastHeard(): ReadonlyMap<string, number>;
+  /** Returns the member through which this one follows the leader, unless it does so directly. */
+  findRelay?(member: string): string | undefined;
   readonly departures: DepartureView;
   /** Calls back after each change of nodes or roles, which only the leader makes. Returns a function that unsubscribes. */
   subscribe(changed: () => void): () => void;
@@ -42,11 +44,13 @@ export interface DatabaseView {
   nodes(): readonly DatabaseNode[] | undefined;
   readonly nodeOf: (member: string) => DatabaseNode | undefined;
   readonly silenceOf: (member: string) => Silence;
+  /** Returns the member from which this one receives changes, if this leader has heard it. */
+  readonly upstreamOf: (member: string) => string | undefined;
   update(nodes: readonly DatabaseNode[]): void;
 }
 
 export interface DatabaseViewOptions {
-  readonly database: Pick<DatabaseControl, 'lastHeard'>;
+  readonly database: Pick<DatabaseControl, 'findRelay' | 'lastHeard'>;
   readonly clock: Clock;
   /** This member, which needs no heartbeat. */
   readonly memberName: string;
@@ -76,6 +80,10 @@ export function createDatabaseView({ database, clock, memberName }: DatabaseView
       if (ms !== undefined) return { ms, isHeard: true };
       return { ms: clock.monotonicMs() - startedMs, isHeard: false };
     },
+    upstreamOf: (member) =>
+      member === memberName || !lastHeard().has(member)
+        ? undefined
+        : (database.findRelay?.(member) ?? memberName),
     update(nodes) {
       held.nodes = nodes;
       held.byName = new Map(nodes.map((node) => [node.name, node]));

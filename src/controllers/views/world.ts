@@ -1,3 +1,4 @@
+import { isWitness } from '../../api/cluster/witness.ts';
 import { clusterSettings, type ClusterSettings } from '../../api/defaults.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
 import { clusterName } from '../../api/names.ts';
@@ -23,6 +24,7 @@ export interface World extends Omit<Bookkeeping, 'close'> {
   readonly claims: Claims;
   readonly database: DatabaseView;
   readonly settings: () => ClusterSettings;
+  /** The members that have to provide pools, networks, zones and images now. Witnesses never do. */
   readonly listOnlineMembers: () => readonly string[];
   /** Whether the caches or the database list this member. */
   readonly hasMember: (name: string) => boolean;
@@ -56,7 +58,9 @@ export function createWorld(
     settings: () => clusterSettings(informers.clusters.get(clusterName)),
     hasMember: (name) => informers.members.get(name) !== undefined || database.nodeOf(name) !== undefined,
     listOnlineMembers: () =>
-      books.ledger.hosts.filter(({ member }) => isOnline(member)).map(({ name }) => name),
+      books.ledger.hosts
+        .filter(({ member }) => isOnline(member) && !isWitness(member))
+        .map(({ name }) => name),
   };
 }
 

@@ -1,4 +1,7 @@
 import type { GitFetcher } from '../../api/cluster/git.ts';
+import { isWitness } from '../../api/cluster/witness.ts';
+import { members } from '../../api/generated/resources.ts';
+import { viewStore } from '../../apiserver/admission/store-view.ts';
 import { compilePlacementExpression } from '../../apiserver/cel/placement-expression.ts';
 import type { Consensus } from '../../consensus/consensus.ts';
 import { createReportAssembler } from '../../controllers/assemble-reports.ts';
@@ -78,7 +81,11 @@ export async function leadCluster(deps: LeadDeps, term: number, signal: AbortSig
     });
   const countMembers = (): number => peers.list().length;
   using _reports = deps.reports.serve(createReportAssembler({ clusterApi, countMembers, clock }, signal));
-  const isColdStart = store.leadership.firstTerm === term;
+  const { firstTerm, formerLeaders } = store.leadership;
+  // A witness at another site outlasts a power cut of all hosts, and may lead until the first of them takes over.
+  const isColdStart =
+    firstTerm === term ||
+    formerLeaders?.values().every((name) => isWitness(viewStore(store).get(members, { name }))) === true;
   if (!isColdStart)
     await clock.sleep(Math.min(countMembers() * headStartMs.perMember, headStartMs.max), signal);
   const syncDefinitions = keepDefinitions({ ...common, featureLevel: featureLevels.newest }, paths.crds);

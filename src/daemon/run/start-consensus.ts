@@ -1,10 +1,13 @@
+import type { Member } from '../../api/generated/member.ts';
 import { members } from '../../api/generated/resources.ts';
 import { viewStore } from '../../apiserver/admission/store-view.ts';
 import { eventPrefix, prefixOf } from '../../apiserver/registry/storage-key.ts';
+import { decodeStoredJson } from '../../apiserver/schema/decode-json.ts';
 import type { Consensus } from '../../consensus/consensus.ts';
 import { startConsensus } from '../../consensus/member-consensus.ts';
 import { isConsensusError } from '../../consensus/consensus-error.ts';
 import { describeError } from '../../base/describe-error.ts';
+import type { RoleSource } from '../../consensus/membership/assigned-roles.ts';
 import { writeConfig } from '../../membership/files/config.ts';
 import { OperatorError } from '../../base/operator-error.ts';
 import type { MemberContext } from './member-context.ts';
@@ -12,6 +15,10 @@ import { chooseListen } from '../../membership/addresses/choose-listen.ts';
 
 // Still written on a full disk: Members, on which the leader bases its decisions, and Events, which report the problem.
 const keptPrefixes = { vital: [prefixOf(members)], telling: [eventPrefix] };
+const assignedRoles: RoleSource = {
+  prefix: prefixOf(members),
+  decode: (value) => (decodeStoredJson(value) as Member).spec.roles ?? [], // validated when written
+};
 
 /** Starts this member's database replica, or throws an error that explains why it cannot start. */
 export async function openConsensus(context: MemberContext): Promise<Consensus> {
@@ -29,6 +36,7 @@ export async function openConsensus(context: MemberContext): Promise<Consensus> 
       bootstrap: isNewCluster,
       helperPath: paths.helper,
       keptPrefixes,
+      assignedRoles,
       readRole: (store, other) => viewStore(store).get(members, { name: other })?.status?.databaseRole,
       ...(config.timing === undefined ? {} : { timing: config.timing }),
       clock,

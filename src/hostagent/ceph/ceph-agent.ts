@@ -75,6 +75,9 @@ export function createCephAgent(deps: CephAgentDeps): Reconcile {
     // Ceph is left untouched while the API does not know the cluster or the member.
     if (cluster === undefined || member === undefined) return undefined;
     await cephDisks.synced;
+    // A witness never joins Ceph. One that had joined before has no daemons, and only keeps its configuration current.
+    const hasJoined = member.status?.ceph !== undefined;
+    if (deps.isInWitnessMode?.() === true && !hasJoined) return { recheckMs: lookEveryMs };
     const pass: Pass = { ...deps, cluster, member, report: {} };
     const isEnding = cluster.status?.ending === true;
     try {

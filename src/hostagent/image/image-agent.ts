@@ -54,12 +54,15 @@ export function createImageAgent(agentDeps: ImageAgentDeps): Reconcile {
     }
     const { digest } = stored.status ?? {};
     const local = digest === undefined ? undefined : await store.find(digest);
-    const plan = planImage(stored, memberName, local !== undefined, mayTearDown(stored));
+    const isReleased =
+      deps.isInWitnessMode?.() === true && stored.status?.wantedMembers?.includes(memberName) !== true;
+    const plan = planImage(stored, memberName, local !== undefined, mayTearDown(stored) || isReleased);
     // With the plan `keep`, the import job has just stored the image and is about to end. Do not cancel it, because a client
     // may be waiting for its result.
     if (plan !== 'import' && plan !== 'keep') await jobs.cancel(key);
     switch (plan) {
       case 'nothing':
+        if (isReleased && local !== undefined) await removeUnwanted(deps, signal);
         return undefined;
       case 'import':
         return importImage(deps, stored, signal);
@@ -135,9 +138,14 @@ async function removeUnwanted(deps: Deps, signal: AbortSignal): Promise<void> {
   }
 }
 
-function digestsOf({ memberName }: ImageAgentDeps, images: readonly Image[]): ReadonlySet<string> {
+function digestsOf(
+  { isInWitnessMode, memberName }: ImageAgentDeps,
+  images: readonly Image[],
+): ReadonlySet<string> {
+  const keepsUnlisted = isInWitnessMode?.() !== true;
   const kept = images.filter(
-    (image) => image.metadata.deletionTimestamp === undefined || isListed(image, memberName),
+    (image) =>
+      (keepsUnlisted && image.metadata.deletionTimestamp === undefined) || isListed(image, memberName),
   );
   return new Set(kept.flatMap(({ status }) => (status?.digest === undefined ? [] : [status.digest])));
 }

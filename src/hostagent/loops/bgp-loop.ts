@@ -26,7 +26,7 @@ export function createBgpLoop(
     readWorld: () => ({
       memberName,
       isEvacuated: members.get(memberName)?.spec.evacuated === true,
-      networks: networks.list(),
+      networks: deps.isInWitnessMode?.() === true ? [] : networks.list(),
       forwards: forwards.list(),
       listNics: (network) =>
         listNetworkHosts(network, { instances: running, ports, profiles }, { listRunning: () => [] }),

@@ -39,7 +39,7 @@ export function createOvnLoop(
     relatedKeys(informer, (change) => (differsIn(what)(change) ? [key] : []));
   const keys = mergeKeys(
     on(clusters, ({ spec, status }) => [spec?.ovn, status?.ovn]),
-    on(members, ({ spec, status }) => [spec.address, spec.ovn, status?.ovn?.certificate]),
+    on(members, ({ spec, status }) => [spec.address, spec.ovn, spec.roles, status?.ovn?.certificate]),
     on(networks, ({ metadata, status }) => [metadata.generation, status?.ovn?.uplink]),
   );
   return { queue, keys };

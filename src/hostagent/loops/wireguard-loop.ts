@@ -5,7 +5,7 @@ import { clusterName } from '../../api/names.ts';
 import { findWireGuardPort } from '../../api/network/encryption.ts';
 import { describeError } from '../../base/describe-error.ts';
 import { mergeKeys, relatedKeys, type KeyStream } from '../../runtime/key-stream.ts';
-import { differsIn } from '../../runtime/what-changed.ts';
+import { differsIn, isOtherSpec } from '../../runtime/what-changed.ts';
 import type { WorkQueue } from '../../runtime/work-queue.ts';
 import { commitStatus } from '../agent-tools.ts';
 import type { HostAgentDeps } from '../host-agent-deps.ts';
@@ -51,7 +51,7 @@ export function createWireGuardLoop(
     const device = host.wireGuard;
     // A member that has lost its objects must not fall back to clear text, nor lose its key.
     if (cluster === undefined || member === undefined || device === undefined) return undefined;
-    const isOn = findWireGuardPort(cluster) !== undefined;
+    const isOn = findWireGuardPort(cluster) !== undefined && deps.isInWitnessMode?.() !== true;
     const spec = renderWireGuard(cluster, networks.list(), memberName);
     const before = problem;
     passes = isOn ? passes + 1 : 0;
@@ -74,7 +74,7 @@ export function createWireGuardLoop(
   const keys = mergeKeys(
     relatedKeys(clusters, (change) => (isOtherEncryption(change) ? [memberName] : [])),
     relatedKeys(networks, (change) => (isOtherMtu(change) ? [memberName] : [])),
-    relatedKeys(members, ({ before }) => (before === undefined ? [memberName] : [])),
+    relatedKeys(members, (change) => (isOtherSpec(change) ? [memberName] : [])),
   );
   return { queue, keys, findProblem: () => problem };
 }

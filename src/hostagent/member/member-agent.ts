@@ -2,6 +2,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { FeatureLevels } from '../../api/cluster/feature-level.ts';
 import { simulatedCondition } from '../../api/cluster/simulated.ts';
 import { reportLevels } from '../../api/cluster/upgrade-hold.ts';
+import { isWitness } from '../../api/cluster/witness.ts';
 import type { Cluster } from '../../api/generated/cluster.ts';
 import type { Member } from '../../api/generated/member.ts';
 import { findCondition, type ConditionText } from '../../api/conditions.ts';
@@ -12,7 +13,7 @@ import { hostCheckTypes } from '../../base/host-checks/host-check.ts';
 import { isIsolated } from '../../base/isolation.ts';
 import type { Informer, InformerChange } from '../../runtime/informer.ts';
 import { commitDraft, setAgentCondition, type AgentTools, type Reconcile } from '../agent-tools.ts';
-import { type StrayItems } from '../trash/stray-items.ts';
+import type { StrayItems } from '../trash/stray-items.ts';
 import type { StrayVolumes } from '../volume/stray-volumes.ts';
 import type { StrayList } from '../instance/strays/stray-list.ts';
 import { diskCondition, diskConditions, type DatabaseDisk } from './database-disk.ts';
@@ -99,7 +100,8 @@ function describeBound(problems: readonly string[]): ConditionText {
 
 function reportHostChecks(draft: Member, settings: HostSettings, nowMs: number): void {
   const status = (draft.status ??= {});
-  const checks = checkHostSettings(settings, status.instanceCount ?? 0);
+  // The checks are about instances, which a witness does not run.
+  const checks = isWitness(draft) ? [] : checkHostSettings(settings, status.instanceCount ?? 0);
   const obsolete: readonly string[] = hostCheckTypes.filter((type) =>
     checks.every((check) => check.type !== type),
   );

@@ -49,7 +49,11 @@ export function createOvnAgent(deps: OvnAgentDeps): Reconcile {
     const cluster = clusters.get(clusterName);
     const member = members.get(memberName);
     if (cluster === undefined || member === undefined) return undefined;
-    if (cluster.status?.ovn === undefined && !networks.list().some(isOvn)) {
+    const isNeeded =
+      deps.isInWitnessMode?.() === true
+        ? cluster.status?.ovn?.databases?.some((database) => database.member === memberName) === true
+        : cluster.status?.ovn !== undefined || networks.list().some(isOvn);
+    if (!isNeeded) {
       if (await deps.hasParts()) return { recheckMs: settledMs };
       await ovn.remove(signal);
       await notify(deps, undefined, signal);

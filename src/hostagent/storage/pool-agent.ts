@@ -1,3 +1,4 @@
+import { mayTearDown } from '../../api/pending-deletion.ts';
 import { usesManagedCeph } from '../../api/storage/ceph.ts';
 import { storagePools as resource } from '../../api/generated/resources.ts';
 import type { StoragePool, StoragePoolStatusMember } from '../../api/generated/storage-pool.ts';
@@ -73,16 +74,19 @@ export function createPoolAgent(deps: PoolAgentDeps): Reconcile {
         await refuseLockedPool(deps.encryption, { ...record, name }, signal);
       if (!(await mayTouch(deps.paths, locatePool(deps.drivers, name, record), record, signal)))
         return deps.paths?.releasePool(name);
-      if (isSharedDriver(record.driver) && record.isBeingMade !== true)
-        await requireEmpty(locatePool(deps.drivers, name, record), signal);
       const stored = deps.pools.get(name);
-      const isForAll =
-        stored?.metadata.uid === record.uid && findPoolRole(stored, deps.memberName) === 'keeper';
+      const isCurrent = stored?.metadata.uid === record.uid;
+      // A member that has become a witness only closes a shared pool, which the others go on using.
+      const isLeaving = isCurrent && !mayTearDown(stored);
+      if (isSharedDriver(record.driver) && record.isBeingMade !== true && !isLeaving)
+        await requireEmpty(locatePool(deps.drivers, name, record), signal);
+      const isForAll = isCurrent && !isLeaving && findPoolRole(stored, deps.memberName) === 'keeper';
       // A pool's settings are immutable, so one that failed because of them must be deletable even if its cleanup fails.
       if (isSharedDriver(record.driver) && record.isBeingMade === true && stored?.status?.made !== true)
         await giveUpPlace(deps, name, { ...record, isForAll }, signal);
       else await tearDownPool(deps.drivers, name, { ...record, isForAll }, signal);
       await deps.paths?.releasePool(name);
+      opened.delete(record.uid);
     },
   });
 }

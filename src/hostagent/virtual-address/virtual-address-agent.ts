@@ -29,7 +29,7 @@ export function createVirtualAddressAgent(deps: VirtualAddressAgentDeps): Reconc
   const { clusters, driver } = deps;
   return async (name, signal) => {
     const desired = clusters.get(name)?.spec?.virtualAddress;
-    if (desired === undefined) {
+    if (desired === undefined || deps.isInWitnessMode?.() === true) {
       await driver.remove(signal);
       await report(deps, undefined, signal);
       return { recheckMs: settledLookMs };

@@ -2,6 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { ignoreReasons, isApiError } from '../../api/api-error.ts';
 import { secrets } from '../../api/builtin.ts';
 import { memberAddressOf } from '../../api/cluster/client-address.ts';
+import { describeMissingFeature, lacksFeature } from '../../api/cluster/features.ts';
 import { clusterSettings } from '../../api/defaults.ts';
 import type { Member } from '../../api/generated/member.ts';
 import { clusters, members } from '../../api/generated/resources.ts';
@@ -28,11 +29,12 @@ export interface IssueJoinTokenDeps {
   readonly clock: Clock;
 }
 
-interface IssueManner {
+interface IssueOptions {
   /** Stores the token itself in the Secret, not only its hash. */
   readonly isKept?: boolean;
   /** Does not replace a token that another client creates concurrently. */
   readonly isFirst?: boolean;
+  readonly isWitness?: boolean;
 }
 
 const lookAgainMs = 100;
@@ -43,7 +45,7 @@ export async function issueJoinToken(
   { clusterApi, caPem, clock }: IssueJoinTokenDeps,
   memberName: string,
   signal: AbortSignal,
-  { isKept = false, isFirst = false }: IssueManner = {},
+  { isKept = false, isFirst = false, isWitness = false }: IssueOptions = {},
 ): Promise<JoinToken> {
   const problem = findNameProblem(memberName);
   if (problem !== undefined) throw new JoinTokenError(problem);
@@ -52,6 +54,8 @@ export async function issueJoinToken(
     throw new JoinTokenError(`the cluster already has a member named ${memberName}`);
   }
   const cluster = await clusterApi.get(clusters, { name: clusterName }, signal);
+  if (isWitness && lacksFeature(cluster?.status, 'witnesses'))
+    throw new JoinTokenError(`a witness ${describeMissingFeature(cluster?.status, 'witnesses')}`);
   const expiresMs = addDuration(clock.now(), clusterSettings(cluster).joinTokenExpiry);
   const expiresAt = expiresMs === undefined ? '' : formatTimestamp(expiresMs);
   const secret = randomBytes(32).toString('hex');
@@ -63,6 +67,7 @@ export async function issueJoinToken(
     secretSha256: hashJoinSecret(secret),
     expiresAt,
     authoritySha256: fingerprint,
+    isWitness,
     ...(isKept ? { token: encodeJoinToken(token) } : {}),
   });
   const place = nameJoinTokenSecret(memberName);

@@ -18,6 +18,8 @@ export interface StoredJoinToken {
   readonly claimedBy?: string;
   /** The token itself, for a Member that was applied before its host joined. Removed after use. */
   readonly token?: string;
+  /** The host joins as a witness. */
+  readonly isWitness?: boolean;
 }
 
 export const joinTokenSecretType = 'muster.dev/join-token';
@@ -41,6 +43,7 @@ export function buildJoinTokenSecret(token: StoredJoinToken): Secret {
       expiresAt: encodeSecretText(expiresAt),
       ...(authoritySha256 === undefined ? {} : { authoritySha256: encodeSecretText(authoritySha256) }),
       ...(claimedBy === undefined ? {} : { claimedBy: encodeSecretText(claimedBy) }),
+      ...(token.isWitness === true && { role: encodeSecretText('witness') }),
       ...(text === undefined || claimedBy !== undefined ? {} : { token: encodeSecretText(text) }),
     },
   };
@@ -48,7 +51,7 @@ export function buildJoinTokenSecret(token: StoredJoinToken): Secret {
 
 /** Returns undefined if the Secret is not a join token. */
 export function parseJoinTokenSecret({ type, data = {} }: Secret): StoredJoinToken | undefined {
-  const { memberName, secretSha256, expiresAt, authoritySha256, claimedBy } = data;
+  const { memberName, secretSha256, expiresAt, authoritySha256, claimedBy, role } = data;
   if (type !== joinTokenSecretType || memberName === undefined || secretSha256 === undefined)
     return undefined;
   return {
@@ -57,6 +60,7 @@ export function parseJoinTokenSecret({ type, data = {} }: Secret): StoredJoinTok
     expiresAt: decodeSecretText(expiresAt ?? ''),
     ...(authoritySha256 === undefined ? {} : { authoritySha256: decodeSecretText(authoritySha256) }),
     ...(claimedBy === undefined ? {} : { claimedBy: decodeSecretText(claimedBy) }),
+    ...(decodeSecretText(role ?? '') === 'witness' && { isWitness: true }),
   };
 }
 

@@ -1,5 +1,6 @@
 import { apiError, ignoreReasons } from '../../api/api-error.ts';
 import { findLevelProblem, ownFeatureLevels } from '../../api/cluster/feature-level.ts';
+import { isWitness } from '../../api/cluster/witness.ts';
 import { clusters, members } from '../../api/generated/resources.ts';
 import { clusterName } from '../../api/names.ts';
 import { musterApiVersion } from '../../api/meta.ts';
@@ -13,6 +14,7 @@ import { findNameProblem } from '../../api/cluster/member-name.ts';
 import type { HeldAuthority } from '../authority/held-authority.ts';
 import { isWildcard, parseAddress, requireAddress } from '../client/address.ts';
 import { findUnknownName, type NameResolver } from '../addresses/resolve-names.ts';
+import type { StoredJoinToken } from '../client/join-token-secret.ts';
 import { signMemberCertificate, type KeyedCertificate } from '../pki/certificates.ts';
 import { parsePublicKey, pinOfKey } from '../pki/keys.ts';
 import { applyMemberConfig, checkMemberConfig, readMemberConfigTargets } from './apply-member-config.ts';
@@ -52,6 +54,8 @@ export async function acceptJoin(
   await checkRelease(deps, request, signal);
   await checkDeclaration(deps.clusterApi, request, signal);
   const { memberConfig = [] } = request;
+  if (memberConfig.length > 0 && (await joinsAsWitness(deps.clusterApi, found.token, signal)))
+    throw apiError('BadRequest', 'member_config: a witness has no pools or networks; omit it');
   await checkMemberConfig(deps.clusterApi, request.name, memberConfig, signal);
   await claimToken(deps, found, publicKeySha256, signal);
 
@@ -59,6 +63,7 @@ export async function acceptJoin(
   await deps.membership.add(peer, signal);
   await applyMemberConfig(deps.clusterApi, peer.name, memberConfig, signal);
   await ensureMember(deps.clusterApi, peer, signal);
+  if (found.token.isWitness === true) await addWitnessRole(deps.clusterApi, peer.name, signal);
   const host = requireAddress(request.address).host;
   const certificate = { name: request.name, hosts: [host], publicKeyPem: request.publicKey };
   deps.logger.info({ member: peer.name, address: peer.address, id: peer.id }, 'a member has joined');
@@ -85,7 +90,8 @@ export async function answerQuestions(
   const request = parseJoinRequest(body);
   if ('problem' in request) throw apiError('BadRequest', `invalid join request: ${request.problem}`);
   const publicKeySha256 = provePossession(request, provenKeySha256);
-  await findToken(deps, { ...request, publicKeySha256 }, signal);
+  const { token } = await findToken(deps, { ...request, publicKeySha256 }, signal);
+  if (await joinsAsWitness(deps.clusterApi, token, signal)) return { questions: [] };
   return {
     questions: listQuestions(await readMemberConfigTargets(deps.clusterApi, signal), deps.memberName),
   };
@@ -100,6 +106,25 @@ export async function ensureMember(
   if ((await clusterApi.get(members, { name }, signal)) !== undefined) return;
   const member = { apiVersion: musterApiVersion, kind: members.kind, metadata: { name }, spec: { address } };
   await clusterApi.create(members, member, signal).catch(ignoreReasons('AlreadyExists'));
+}
+
+async function joinsAsWitness(
+  clusterApi: Pick<ClusterApi, 'get'>,
+  token: StoredJoinToken,
+  signal: AbortSignal,
+): Promise<boolean> {
+  return token.isWitness ?? isWitness(await clusterApi.get(members, { name: token.memberName }, signal));
+}
+
+/** The Member may have been declared with other roles. Its host has not started yet, so it has created nothing. */
+async function addWitnessRole(
+  clusterApi: Pick<ClusterApi, 'get' | 'mergePatch'>,
+  name: string,
+  signal: AbortSignal,
+): Promise<void> {
+  const { roles = [] } = (await clusterApi.get(members, { name }, signal))?.spec ?? {};
+  if (!roles.includes('witness'))
+    await clusterApi.mergePatch(members, { name }, { spec: { roles: [...roles, 'witness'] } }, {}, signal);
 }
 
 function provePossession({ publicKey }: JoinRequest, provenKeySha256: string | undefined): string {

@@ -1,4 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
+import { withoutWitnesses } from '../../api/cluster/witness.ts';
 import { isTrue } from '../../api/conditions.ts';
 import type { Image } from '../../api/generated/image.ts';
 import type { Network } from '../../api/generated/network.ts';
@@ -15,7 +16,7 @@ const unknownDigest = 'sha256:unknown';
 /** Gives new pools, networks and images the status that they get if every member succeeds with them. */
 export function assumeReady(scenario: Scenario): void {
   const listNames = (): readonly string[] =>
-    scenario.before.list(members).map(({ metadata }) => metadata.name);
+    withoutWitnesses(scenario.before.list(members)).map(({ metadata }) => metadata.name);
   const listParts = () => listNames().map((name) => ({ name, state: 'Created' as const }));
   for (const { before, after } of scenario.listTransitions(storagePools))
     if (before === undefined && after !== undefined)

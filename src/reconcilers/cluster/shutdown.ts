@@ -1,4 +1,5 @@
 import { defaultKillAfterSeconds, findShutdown } from '../../api/cluster/shutdown.ts';
+import { withoutWitnesses } from '../../api/cluster/witness.ts';
 import { formatTimestamp } from '../../api/formats/timestamp.ts';
 import type { Cluster, ClusterStatusShutdown } from '../../api/generated/cluster.ts';
 import type { Instance } from '../../api/generated/instance.ts';
@@ -54,8 +55,8 @@ export function planShutdown(cluster: Cluster, facts: ShutdownFacts): ShutdownPl
   if (request !== undefined && request !== stored?.request) {
     // A new request during a shutdown only renames it. The hosts keep following it, so no instance starts in between.
     if (current !== undefined) return only({ ...current, request });
-    // Leave out offline and evacuated members, which may be rebooting for another reason.
-    const members = facts.members
+    // Leave out witnesses, and offline and evacuated members, which may be rebooting for another reason.
+    const members = withoutWitnesses(facts.members)
       .filter((member) => isOnline(member) && member.spec.evacuated !== true)
       .map(({ metadata }) => metadata.name);
     return only({ request, members, state: 'StoppingInstances', since, message: 'stopping the instances' });
@@ -153,10 +154,11 @@ function awaitHosts(current: Shutdown, step: HostStep, isLate: boolean, facts: S
     status?.shutdown?.request === current.request && status.shutdown.state === step.done
       ? status.shutdown
       : undefined;
-  const busy = facts.members.find((member) => isOnline(member) && reportOf(member) === undefined);
+  const hosts = withoutWitnesses(facts.members);
+  const busy = hosts.find((member) => isOnline(member) && reportOf(member) === undefined);
   if (busy !== undefined && !isLate)
     return { ...current, message: `waiting for member ${busy.metadata.name} to ${step.action}` };
-  const problems = facts.members.flatMap((member) => {
+  const problems = hosts.flatMap((member) => {
     const { name } = member.metadata;
     const report = reportOf(member);
     if (report?.failed === true) return `member ${name} failed to ${step.action}: see its log`;

@@ -1,6 +1,6 @@
 import { backupLabel } from '../../api/cluster/backup.ts';
 import type { Image } from '../../api/generated/image.ts';
-import { importerOf, holdersOf } from '../../api/image/image-source.ts';
+import { importerOf, holdersOf, isRefreshWanted } from '../../api/image/image-source.ts';
 import { exportedAnnotation } from '../../api/storage/snapshot-content.ts';
 import type { Draft } from '../draft.ts';
 import { enumerate } from '../in-use.ts';
@@ -11,6 +11,7 @@ export interface ReplicasDeps {
   /** Names of the members that are online. */
   readonly listOnlineMembers: () => readonly string[];
   readonly hasMember: (name: string) => boolean;
+  readonly isWitness?: (name: string) => boolean;
   /** Members that run instances of this image. */
   readonly listUsingMembers: (image: Image) => readonly string[];
   /** The minimum number of copies. -1 means a copy on every member. */
@@ -58,12 +59,16 @@ function isStagedDisk({ metadata: { annotations, creationTimestamp, labels }, sp
 }
 
 /** Returns the current members that were chosen before, have a copy, import the image or run instances of it. */
-function keptMembers(draft: Draft<Image>, { hasMember, listUsingMembers }: ReplicasDeps): readonly string[] {
-  const names = [
-    ...holdersOf(draft),
-    importerOf(draft) ?? '',
-    ...listUsingMembers(draft),
-    ...(draft.status.wantedMembers ?? []),
-  ];
-  return [...new Set(names)].filter(hasMember);
+function keptMembers(
+  draft: Draft<Image>,
+  { hasMember, isWitness, listUsingMembers }: ReplicasDeps,
+): readonly string[] {
+  const names = [...holdersOf(draft), importerOf(draft) ?? '', ...(draft.status.wantedMembers ?? [])];
+  const isHost = (name: string): boolean => isWitness?.(name) !== true;
+  // A member that has become a witness keeps its copy while it is the only one, or the source of updates.
+  const isIrreplaceable = (name: string): boolean =>
+    !holdersOf(draft).some(isHost) ||
+    (name === importerOf(draft) && (draft.spec.autoUpdate === true || isRefreshWanted(draft)));
+  const kept = names.filter((name) => isHost(name) || isIrreplaceable(name));
+  return [...new Set([...kept, ...listUsingMembers(draft)])].filter(hasMember);
 }

@@ -1,3 +1,4 @@
+import { isWitness } from '../../api/cluster/witness.ts';
 import { isTrue } from '../../api/conditions.ts';
 import { memberSettings } from '../../api/defaults.ts';
 import type { Member } from '../../api/generated/member.ts';
@@ -10,6 +11,7 @@ export function isOnline({ status }: Member): boolean {
 /** Returns why nothing new may be placed on the member, or undefined. The text completes "member a …". */
 export function unavailability(member: Member): string | undefined {
   if (member.metadata.deletionTimestamp !== undefined) return 'is being removed';
+  if (isWitness(member)) return 'is a witness';
   if (memberSettings(member.spec).evacuated) return 'is evacuated';
   if (!isOnline(member)) return 'is offline';
   const healing = member.status?.healing?.state ?? 'Watched';

@@ -2,11 +2,14 @@ import { memberSettings } from '../../api/defaults.ts';
 import type { Member } from '../../api/generated/member.ts';
 import type { Draft } from '../draft.ts';
 import { settled, type Step } from '../step.ts';
+import { isOnline } from './availability.ts';
 import type { DatabaseRole } from './role-view.ts';
 
 export interface DatabaseRoleDeps {
   /** Returns the member's Raft node, or undefined if it has none or the configuration is unknown. */
   readonly nodeOf: (member: string) => DatabaseNodeView | undefined;
+  /** Returns the member from which it receives changes. */
+  readonly upstreamOf?: (member: string) => string | undefined;
 }
 
 export interface DatabaseNodeView {
@@ -17,12 +20,15 @@ export interface DatabaseNodeView {
 
 /** Reports the member's Raft roles together with the roles in its spec. */
 export const databaseRole: Step<Draft<Member>, DatabaseRoleDeps> = {
-  run(draft, { nodeOf }) {
+  run(draft, { nodeOf, upstreamOf }) {
     const node = nodeOf(draft.metadata.name);
     if (node === undefined) return settled;
     draft.status.id = node.id;
     draft.status.databaseRole = node.role;
     draft.status.roles = [...automaticRoles(node), ...memberSettings(draft.spec).roles];
+    const follows = isOnline(draft) ? upstreamOf?.(draft.metadata.name) : undefined;
+    if (follows === undefined) delete draft.status.follows;
+    else draft.status.follows = follows;
     return settled;
   },
 };

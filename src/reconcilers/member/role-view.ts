@@ -20,6 +20,7 @@ export interface RoleHolder {
   readonly isPassedOver: boolean;
   /** The member has the role `control-plane`. */
   readonly isControlPlane: boolean;
+  readonly isWitness?: boolean;
   readonly failureDomain: string;
 }
 
@@ -40,12 +41,16 @@ export interface RoleView {
   /** The online non-voters that may hold a role, best first. */
   readonly voterCandidates: readonly RoleHolder[];
   readonly standbyCandidates: readonly RoleHolder[];
+  /** The one witness that should have a vote. Further witnesses are the last choice for any role. */
+  readonly votingWitness: RoleHolder | undefined;
   readonly isEligible: (holder: RoleHolder) => boolean;
 }
 
 export function createRoleView(holders: readonly RoleHolder[], targets: RoleTargets): RoleView {
-  const sorted = holders.toSorted((a, b) => compareText(a.name, b.name));
-  const isControlPlaneActive = sorted.filter((holder) => holder.isControlPlane).length >= controlPlaneMin;
+  const isControlPlaneActive = holders.filter((holder) => holder.isControlPlane).length >= controlPlaneMin;
+  const sorted = holders
+    .map((holder) => (holder.isWitness === true ? { ...holder, isControlPlane: true } : holder))
+    .toSorted((a, b) => compareText(a.name, b.name));
   const isEligible = (holder: RoleHolder): boolean =>
     !holder.isEvacuated && (!isControlPlaneActive || holder.isControlPlane);
   const voters = sorted.filter((holder) => holder.role === 'voter');
@@ -60,13 +65,19 @@ export function createRoleView(holders: readonly RoleHolder[], targets: RoleTarg
       isOnline(holder) &&
       isEligible(holder),
   );
+  const target = voterTarget(sorted.length, targets.maxVoters);
+  const witnesses = [...onlineVoters.filter(isEligible), ...free].filter(
+    ({ isWitness }) => isWitness === true,
+  );
   return {
     voters,
     onlineVoters,
     standbys,
     onlineStandbys,
     leader: sorted.find((holder) => holder.isLeader),
-    voterTarget: voterTarget(sorted.length, targets.maxVoters),
+    voterTarget: target,
+    // A single voter has to lead, so it is never a witness.
+    votingWitness: target > 1 ? witnesses[0] : undefined,
     standbyTarget: targets.maxStandby,
     isControlPlaneActive,
     voterCandidates: rank(free, onlineVoters),
@@ -85,13 +96,17 @@ function voterTarget(size: number, maxVoters: number): number {
   return max % 2 === 0 ? max - 1 : max;
 }
 
-/** Sorts candidates: uncovered failure domains first, then members that already replicate, then by name. */
+/** Sorts candidates: uncovered failure domains first, then members that already replicate, then by name. Witnesses come last. */
 function rank(candidates: readonly RoleHolder[], holders: readonly RoleHolder[]): readonly RoleHolder[] {
   const covered = domainsOf(holders);
   const isCovered = ({ failureDomain }: RoleHolder): number => Number(covered.has(failureDomain));
   const isSpare = ({ role }: RoleHolder): number => Number(role === 'spare');
   return candidates.toSorted(
-    (a, b) => isCovered(a) - isCovered(b) || isSpare(a) - isSpare(b) || compareText(a.name, b.name),
+    (a, b) =>
+      Number(a.isWitness === true) - Number(b.isWitness === true) ||
+      isCovered(a) - isCovered(b) ||
+      isSpare(a) - isSpare(b) ||
+      compareText(a.name, b.name),
   );
 }
 

@@ -32,6 +32,8 @@ const rules: readonly Rule[] = [
   spreadVoters,
   addVoter,
   replaceOutsideVoter,
+  addWitnessVoter,
+  addLeadingVoter,
   moveLeadership,
   dropLeavingVoter,
   dropOfflineVoter,
@@ -74,10 +76,13 @@ function replaceEvacuatedStandby(view: RoleView): RoleChange | undefined {
 }
 
 /** Adds a voter in an uncovered failure domain. A later rule demotes one in the domain with the most voters. */
-function spreadVoters({ onlineVoters, voterCandidates, voterTarget }: RoleView): RoleChange | undefined {
+function spreadVoters(view: RoleView): RoleChange | undefined {
+  const { leader, onlineVoters, voterCandidates, voterTarget, votingWitness } = view;
   const covered = domainsOf(onlineVoters);
-  if (covered.size >= onlineVoters.length || onlineVoters.length < voterTarget) return undefined;
-  const candidate = voterCandidates.find(({ failureDomain }) => !covered.has(failureDomain));
+  const isReplaceable = (voter: RoleHolder): boolean =>
+    voter !== leader && voter !== votingWitness && countInDomain(onlineVoters, voter) > 1;
+  if (!onlineVoters.some(isReplaceable) || onlineVoters.length < voterTarget) return undefined;
+  const candidate = voterCandidates.find((one) => !covered.has(one.failureDomain) && one.isWitness !== true);
   return assign(candidate, 'voter', `failure domain ${candidate?.failureDomain ?? ''} has no voter`);
 }
 
@@ -98,12 +103,34 @@ function replaceOutsideVoter(view: RoleView): RoleChange | undefined {
   return assign(voterCandidates[0], 'voter', `voter ${outside.name} does not have the role control-plane`);
 }
 
+/** A later rule demotes another voter in its place. */
+function addWitnessVoter({ onlineVoters, voterTarget, votingWitness }: RoleView): RoleChange | undefined {
+  if (votingWitness?.role === 'voter' || onlineVoters.length !== voterTarget) return undefined;
+  return assign(votingWitness, 'voter', 'it is a witness');
+}
+
+/** Adds a voter that can take the leadership from a witness. */
+function addLeadingVoter({
+  leader,
+  onlineVoters,
+  voterCandidates,
+  isEligible,
+}: RoleView): RoleChange | undefined {
+  const mayLead = (holder: RoleHolder): boolean => holder.isWitness !== true && isEligible(holder);
+  if (leader?.isWitness !== true || onlineVoters.some(mayLead)) return undefined;
+  return assign(voterCandidates.find(mayLead), 'voter', `leader ${leader.name} is a witness`);
+}
+
+/** A witness can win an election, because it may have the only current log. It leads only until another voter can. */
 function moveLeadership({ leader, onlineVoters, isEligible }: RoleView): RoleChange | undefined {
-  if (leader === undefined || isEligible(leader)) return undefined;
-  const heir = onlineVoters.find((voter) => voter !== leader && !voter.isPassedOver && isEligible(voter));
-  if (heir === undefined) return undefined;
-  const because = leader.isEvacuated ? 'is evacuated' : 'does not have the role control-plane';
-  return { kind: 'transfer', to: heir.name, because: `leader ${leader.name} ${because}` };
+  if (leader === undefined || (isEligible(leader) && leader.isWitness !== true)) return undefined;
+  const others = onlineVoters.filter((voter) => voter !== leader && !voter.isPassedOver && isEligible(voter));
+  const successor =
+    others.find(({ isWitness }) => isWitness !== true) ?? (isEligible(leader) ? undefined : others[0]);
+  if (successor === undefined) return undefined;
+  const role = leader.isWitness === true ? 'is a witness' : 'does not have the role control-plane';
+  const because = `leader ${leader.name} ${leader.isEvacuated ? 'is evacuated' : role}`;
+  return { kind: 'transfer', to: successor.name, because };
 }
 
 /**
@@ -191,14 +218,21 @@ function mayLoseVote({ voters, onlineVoters, leader }: RoleView): (voter: RoleHo
   };
 }
 
-/** Demotes evacuated members first, then those outside an active control plane, then those in the most crowded domain. */
-function demotionOrder({ isControlPlaneActive }: RoleView, holders: readonly RoleHolder[]) {
-  const crowd = ({ failureDomain }: RoleHolder): number =>
-    holders.filter((other) => other.failureDomain === failureDomain).length;
+/**
+ * Demotes evacuated members first, then those outside an active control plane, then further witnesses, and then those in the
+ * most crowded domain. The voting witness comes last.
+ */
+function demotionOrder({ isControlPlaneActive, votingWitness }: RoleView, holders: readonly RoleHolder[]) {
   return (a: RoleHolder, b: RoleHolder): number =>
     Number(b.isEvacuated) - Number(a.isEvacuated) ||
     (isControlPlaneActive ? outsidersFirst(a, b) : 0) ||
-    crowd(b) - crowd(a);
+    Number(a === votingWitness) - Number(b === votingWitness) ||
+    Number(b.isWitness === true) - Number(a.isWitness === true) ||
+    countInDomain(holders, b) - countInDomain(holders, a);
+}
+
+function countInDomain(holders: readonly RoleHolder[], { failureDomain }: RoleHolder): number {
+  return holders.filter((other) => other.failureDomain === failureDomain).length;
 }
 
 function outsidersFirst(a: RoleHolder, b: RoleHolder): number {

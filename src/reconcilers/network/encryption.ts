@@ -1,4 +1,5 @@
 import { createHash } from 'node:crypto';
+import { withoutWitnesses } from '../../api/cluster/witness.ts';
 import type { Cluster } from '../../api/generated/cluster.ts';
 import type { Member } from '../../api/generated/member.ts';
 import type { Network } from '../../api/generated/network.ts';
@@ -28,7 +29,7 @@ export const wireGuardPeers: Step<Draft<Cluster>, WireGuardPeersDeps> = {
     if (findWireGuardPort(draft) === undefined) return settled;
     const given = new Map(listGivenEndpoints(listNetworks()));
     const used = new Set(held.values());
-    draft.status.wireGuardPeers = listMembers()
+    draft.status.wireGuardPeers = withoutWitnesses(listMembers())
       .toSorted((a, b) => (a.metadata.name < b.metadata.name ? -1 : 1))
       .map((member) => {
         const { name, uid = '' } = member.metadata;

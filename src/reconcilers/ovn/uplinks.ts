@@ -1,3 +1,4 @@
+import { withoutWitnesses } from '../../api/cluster/witness.ts';
 import { memberSettings, networkSettings } from '../../api/defaults.ts';
 import type { Member } from '../../api/generated/member.ts';
 import type { Network, NetworkStatusOvn } from '../../api/generated/network.ts';
@@ -114,7 +115,7 @@ function chooseGateways(
   members: readonly Member[],
 ): UplinkRoute['gateways'] {
   const marked = members.filter(({ spec }) => spec.roles?.includes('ovn-chassis') === true);
-  return (marked.length > 0 ? marked : members)
+  return (marked.length > 0 ? marked : withoutWitnesses(members))
     .filter(
       (member) => !memberSettings(member.spec).evacuated && member.metadata.deletionTimestamp === undefined,
     )

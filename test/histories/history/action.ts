@@ -15,6 +15,8 @@ export interface Action<Args = never> {
   readonly opening?: number;
   /** It is in every history, and not only in those whose seed enables it. */
   readonly isAlways?: true;
+  /** It shapes the cluster: it is the first step for one in so many seeds, and occurs nowhere else. */
+  readonly firstInOneOf?: number;
   /** The share of the histories that end with it. */
   readonly closing?: number;
   /** The next step waits for it. */

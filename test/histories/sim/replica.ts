@@ -171,6 +171,7 @@ export class Replica {
           for (const changed of listeners) changed();
         }),
       transferLeadership: (to) => onLeader(() => handOver(({ name }) => name === to)),
+      findRelay: () => undefined,
       lastHeard: () =>
         new Map(
           (raft.leader === this ? peers.list() : []).flatMap(({ name }) => {

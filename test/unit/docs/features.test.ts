@@ -40,16 +40,13 @@ describe('docs: the table of features', () => {
       rows.filter(({ number }, index) => number !== index + 1),
       [],
     );
-    const said = /of (\d+) features (\d+) are supported, (\d+) partly, and (\d+) /
-      .exec(page)
-      ?.slice(1)
-      .map(Number);
-    assert.deepEqual(said, [rows.length, count('yes'), count('partly'), count('no')]);
+    const said = /of (\d+) features (\d+) are supported, and (\d+) partly/.exec(page)?.slice(1).map(Number);
+    assert.deepEqual(said, [rows.length, count('yes'), count('partly')]);
   });
 
   it('has a test for each yes, and a reason for all else', () => {
     const silent = rows.filter(({ state, tests, reason }) =>
-      state === 'yes' ? tests.length === 0 : !['no', 'partly'].includes(state) || reason === '',
+      state === 'yes' ? tests.length === 0 : state !== 'partly' || reason === '',
     );
     assert.deepEqual(silent, []);
   });

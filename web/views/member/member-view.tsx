@@ -97,6 +97,7 @@ function MemberCards({ member }: { readonly member: Member }) {
           facts={[
             ['Address', spec.address && <code>{spec.address}</code>],
             ['Roles', status.roles?.join(', ')],
+            ['Follows', status.follows],
             ['Failure domain', failureDomain],
             ['Groups', groups.join(', ')],
             [

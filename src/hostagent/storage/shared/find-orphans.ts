@@ -1,3 +1,4 @@
+import { isWitness } from '../../../api/cluster/witness.ts';
 import type { MemberStatusStray } from '../../../api/generated/member.ts';
 import { instances, members, storageVolumes } from '../../../api/generated/resources.ts';
 import { isMemberOffline } from '../../../api/healing/is-member-offline.ts';
@@ -55,7 +56,7 @@ export async function isUnusedByOtherMembers(
     const { strays = [] } = member.status ?? {};
     return (
       member.metadata.name === memberName ||
-      (!isMemberOffline(member) && strays.length < maxStrays && !strays.some(mayUse))
+      ((isWitness(member) || !isMemberOffline(member)) && strays.length < maxStrays && !strays.some(mayUse))
     );
   });
 }

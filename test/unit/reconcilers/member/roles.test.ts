@@ -11,7 +11,7 @@ const defaults = { maxVoters: 3, maxStandby: 2 };
 
 /**
  * A member in a few letters: `V` voter, `S` stand-by, `-` spare; `*` leads, `!` offline, `e` evacuated, `?` passed over,
- * `l` leaving, `c` control-plane; a digit names its failure domain. The name is its position: a, b, c …
+ * `l` leaving, `c` control-plane, `w` witness; a digit names its failure domain. The name is its position: a, b, c …
  */
 function build(text: string): RoleHolder[] {
   const roles: Record<string, DatabaseRole> = { V: 'voter', S: 'stand-by' };
@@ -24,6 +24,7 @@ function build(text: string): RoleHolder[] {
     isLeaving: word.includes('l'),
     isPassedOver: word.includes('?'),
     isControlPlane: word.includes('c'),
+    isWitness: word.includes('w'),
     failureDomain: /\d/.exec(word)?.[0] ?? 'default',
   }));
 }
@@ -212,6 +213,7 @@ describe('reconcilers/member/roles', () => {
     isLeaving: fc.constant(false),
     isPassedOver: fc.nat(7).map((roll) => roll === 0),
     isControlPlane: fc.nat(2).map((roll) => roll === 0),
+    isWitness: fc.nat(5).map((roll) => roll === 0),
     failureDomain: fc.constantFrom('default', 'east', 'west', 'north'),
   });
   const world = fc
@@ -242,6 +244,7 @@ describe('reconcilers/member/roles', () => {
           isEvacuated: false,
           isPassedOver: false,
           isControlPlane: false,
+          isWitness: false,
         }));
         const { end } = settle(healthy, wanted);
         const count = (role: DatabaseRole): number => end.filter((one) => one.role === role).length;
@@ -257,6 +260,30 @@ describe('reconcilers/member/roles', () => {
         assert.equal(covered, Math.min(domains, voters));
       }),
     );
+  });
+
+  it('lets a healthy witness vote, and a host lead', () => {
+    const health = { isOnline: true, isEvacuated: false, isPassedOver: false, isControlPlane: false };
+    fc.assert(
+      fc.property(world, targets, (holders, wanted) => {
+        const { end } = settle(
+          holders.map((one) => ({ ...one, ...health })),
+          wanted,
+        );
+        const witnesses = end.filter(({ isWitness }) => isWitness === true);
+        fc.pre(witnesses.length > 0 && witnesses.length < end.length);
+        assert(!witnesses.some(({ isLeader }) => isLeader));
+        assert.equal(
+          witnesses.some(({ role }) => role === 'voter'),
+          end.length >= 3,
+        );
+      }),
+    );
+  });
+
+  it('lets a witness lead while no host can', () => {
+    assert.deepEqual(settle(build('V*w V? V!')).changes, []);
+    assert.deepEqual(settle(build('V*w V V!')).changes, ['leader b']);
   });
 
   it('never reduces the remaining voters because one stops', () => {
