@@ -64,8 +64,7 @@ export class Body {
   /** Rejects each field that no getter has read, unless it is empty or `readOnly`: clients send back what a GET returned. */
   finish(readOnly: readonly string[] = []): void {
     for (const [name, value] of Object.entries(this.json)) {
-      const isEmpty = !value || (typeof value === 'object' && Object.keys(value).length === 0);
-      if (!isEmpty && !this.#asked.has(name) && !readOnly.includes(name))
+      if (!isUnset(value) && !this.#asked.has(name) && !readOnly.includes(name))
         throw new LxdError(400, `The field "${briefLine(name, 80)}" is not supported by Muster`);
     }
   }
@@ -77,6 +76,11 @@ export class Body {
     if (value === undefined || isRight(value)) return value;
     throw new LxdError(400, `The field "${name}" must be ${expected}`);
   }
+}
+
+/** Go sends an unset struct with all its fields, each of them empty. */
+function isUnset(value: unknown): boolean {
+  return !value || (typeof value === 'object' && Object.values(value).every(isUnset));
 }
 
 function isValues(value: unknown): value is Values {

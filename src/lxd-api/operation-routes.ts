@@ -16,6 +16,7 @@ export const operationRoutes: RouteGroup = {
     'event_location',
     'event_project',
     'event_lifecycle',
+    'operations_get_query_all_projects',
   ],
   routes: [
     { method: 'GET', path: '/events', handle: serveEvents },

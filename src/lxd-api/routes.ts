@@ -20,7 +20,10 @@ export const groups: readonly RouteGroup[] = [
   instanceRoutes,
   profileRoutes,
   streamRoutes,
-  { routes: imageRoutes, extensions: ['image_create_aliases', 'image_force_refresh', 'image_types'] },
+  {
+    routes: imageRoutes,
+    extensions: ['image_create_aliases', 'image_force_refresh', 'image_types', 'images_all_projects'],
+  },
   projectRoutes,
   networkRoutes,
   aclRoutes,

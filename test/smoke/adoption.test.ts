@@ -44,4 +44,21 @@ describe("smoke: a host that runs Debian's LXD", function () {
     assert.equal(await inside('web', describeFile), written);
     assert.deepEqual(await readNic((script) => inside('web', script)), nic);
   });
+
+  it('copies a container with its snapshot to Incus and back', async () => {
+    const member = cluster().lab.member(1);
+    await using incus = await startOldDaemon('incus', member);
+    const client = (line: string) => incus.client(...line.split(' '));
+    await client(`remote add muster unix:${member.dataDirectory}/lxd/unix.socket`);
+    await client('storage create pool dir');
+    await client('profile device add default root disk path=/ pool=pool');
+    await client('create --empty muster:plain');
+    await client(`file push ${import.meta.filename} muster:plain/note`);
+    await client('snapshot create muster:plain first');
+    await client('file delete muster:plain/note');
+    await client('copy --mode relay muster:plain local:plain');
+    await client('copy --mode relay local:plain muster:back');
+    await client('snapshot restore muster:back first');
+    assert.match(await client('file pull muster:back/note -'), /to Incus and back/);
+  });
 });

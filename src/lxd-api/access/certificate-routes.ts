@@ -41,7 +41,7 @@ const maxProjects = 256;
 const onePath = '/certificates/:fingerprint';
 
 export const certificateRoutes: RouteGroup = {
-  extensions: ['certificate_update', 'certificate_project', 'certificate_token'],
+  extensions: ['certificate_update', 'certificate_project', 'certificate_token', 'explicit_trust_token'],
   tokens: trustTokens,
   routes: [
     { method: 'GET', path: '/certificates', handle: listCertificates },

@@ -53,6 +53,9 @@ const nothingAround: ReferencedObjects = {
 export async function changeInstance(call: Call): Promise<Reply> {
   const [instance, body] = await Promise.all([getInstance(call), call.readBody()]);
   const restore = body.text('restore');
+  if (body.flag('disk_only') === true) throw notSupported('The field "disk_only"');
+  if ((body.text('restore_disk_volumes_mode') ?? 'root') !== 'root')
+    throw notSupported('The field "restore_disk_volumes_mode"');
   if (restore !== undefined) return restoreInstance(call, instance, restore);
   const isPatch = call.request.method === 'PATCH';
   let before = instance;

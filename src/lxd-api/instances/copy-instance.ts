@@ -11,7 +11,7 @@ import { mergeDiff } from '../../runtime/commit.ts';
 import type { Body } from '../body.ts';
 import type { Call } from '../call.ts';
 import { changeObject, checkName, getObject } from '../objects.ts';
-import { notSupported, type Reply } from '../reply.ts';
+import { notSupported, type Reply, LxdError } from '../reply.ts';
 import { startTransfer } from '../run-transfer.ts';
 import { followChange } from './change-instance.ts';
 import { createOperation, followOperation, startOn } from './follow.ts';
@@ -31,10 +31,13 @@ export async function copyInstance(call: Call, body: Body, empty: Instance): Pro
     source.flag('container_only'),
     snapshotName !== undefined,
   ].includes(true);
+  const overridesProfiles = source.flag('override_snapshot_profiles') === true;
   source.finish(['type', 'base-image', 'live', 'allow_inconsistent', 'refresh']);
   if (empty.spec.running === true) throw notSupported('Starting a copy within its creation');
   const original = await getObject(there, instances, name);
   const snapshot = snapshotName === undefined ? undefined : await getSnapshot(there, original, snapshotName);
+  if (overridesProfiles && !isBare && (await listSnapshots(there, original)).length > 0)
+    throw refuseSnapshotProfiles();
   const isElsewhere = there.namespace !== call.namespace;
   if (isElsewhere && snapshot !== undefined) throw notSupported('A copy of a snapshot to another project');
   const model = (snapshot && withSettingsOf(original, snapshot)) ?? original;
@@ -104,4 +107,12 @@ function describeTransfer(
   const pool = Object.values(spec.devices ?? {}).find(({ disk }) => disk?.path === '/')?.disk?.pool;
   const place = { targetNamespace: call.namespace, member: spec.placement?.member, pool };
   return { mode: 'Copy', name, withoutSnapshots, ...place };
+}
+
+/** LXD 5.21 and later ask for that with each `lxc copy --profile`, whether or not the server announces it. */
+export function refuseSnapshotProfiles(): LxdError {
+  return new LxdError(
+    501,
+    'The field "override_snapshot_profiles" is not supported by Muster; use --instance-only, or assign the profiles afterwards',
+  );
 }

@@ -15,6 +15,9 @@ export const instanceRoutes: RouteGroup = {
       'instance_get_full',
       'instance_all_projects',
       'instance_create_start',
+      'instance_nic_network',
+      'instance_allow_inconsistent_copy',
+      'cluster_migration_inconsistent_copy',
     ],
     ...[
       'instance_bulk_state_change',

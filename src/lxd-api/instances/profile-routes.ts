@@ -19,7 +19,7 @@ import { readLayer, readOnlyFields, writeLayer } from './write-layer.ts';
 import { build, remove } from '../resources/writes.ts';
 
 export const profileRoutes: RouteGroup = {
-  extensions: ['profile_usedby'],
+  extensions: ['profile_usedby', 'profiles_all_projects'],
   routes: [
     { method: 'GET', path: '/profiles', handle: listProfiles },
     { method: 'POST', path: '/profiles', handle: createProfile },

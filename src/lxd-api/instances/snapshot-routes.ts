@@ -78,7 +78,7 @@ async function createSnapshot(call: Call): Promise<Reply> {
     throw new LxdError(400, 'A stateful snapshot needs a running virtual machine');
   const expiresAt =
     body.text('expires_at') === undefined ? await readDefaultExpiry(call, instance) : readExpiry(body);
-  body.finish();
+  body.finish(body.json['disk_volumes_mode'] === 'root' ? ['disk_volumes_mode'] : []);
   const spec = { of: { kind: 'Instance', name }, stateful, expiresAt } as const;
   const created = await create(call, snapshots, { name: nameSnapshotOf(spec.of, snapshot) }, { spec });
   return startOn(call, instance, 'Snapshotting instance', (lasting) => followSnapshot(lasting, created));

@@ -3,6 +3,7 @@ import { formatRsyncQuery } from '../../api/instance/incoming.ts';
 import { checkReception, receiveAgain, receiveNew, type Sender } from '../../restore/run-reception.ts';
 import type { Body } from '../body.ts';
 import type { Call } from '../call.ts';
+import { refuseSnapshotProfiles } from '../instances/copy-instance.ts';
 import { resourcesOf } from '../instances/follow.ts';
 import { grantNew, revokeAutomatic } from '../instances/grants.ts';
 import { listSnapshots } from '../instances/snapshot-routes.ts';
@@ -21,11 +22,13 @@ export async function receiveInstance(
 ): Promise<Reply> {
   requireCopyable(draft, source, source.text('mode') !== 'push');
   const isBare = [source.flag('instance_only'), source.flag('container_only')].includes(true);
+  const overridesProfiles = source.flag('override_snapshot_profiles') === true;
   source.finish(['base-image', 'allow_inconsistent']);
   await checkReception(call, draft, existing);
   const order = { description: 'Creating instance', resources: resourcesOf(call, draft.metadata.name) };
   return startMigration(call, order, async (moving, peer) => {
     const offer = await peer.header();
+    if (overridesProfiles && (offer.snapshots ?? []).length > 0) throw refuseSnapshotProfiles();
     const { criu, hardLinks = false } = offer;
     const sender: Sender<PlannedSnapshot> = {
       snapshots: await planSnapshots(moving, draft, offer),

@@ -34,7 +34,7 @@ const directions = ['egress', 'ingress'] as const;
 const closed = { egress: { defaultAction: 'Reject' }, ingress: { defaultAction: 'Reject' } } as const;
 
 export const aclRoutes: RouteGroup = {
-  extensions: ['network_acl'],
+  extensions: ['network_acl', 'network_acls_all_projects'],
   routes: [
     {
       method: 'GET',

@@ -61,6 +61,7 @@ export const networkRoutes: RouteGroup = {
     'network_type_macvlan',
     'network_type_ovn',
     'network_type_physical',
+    'networks_all_projects',
   ],
   routes: [
     { method: 'GET', path: '/networks', handle: listNetworks },

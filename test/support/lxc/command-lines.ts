@@ -8,7 +8,7 @@ export interface Section {
   readonly lines: readonly string[];
 }
 
-const split = (text: string): readonly string[] => text.trim().split(/\n\s*/);
+export const split = (text: string): readonly string[] => text.trim().split(/\n\s*/);
 
 export const importLine = 'lxc image import $IMAGE --alias box';
 

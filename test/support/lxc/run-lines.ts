@@ -11,6 +11,10 @@ export interface Side {
   readonly image: string;
   readonly names: Readonly<Record<'LAN' | 'NET' | 'POOL', string>>;
   readonly octet: number;
+  /** The directory with `lxc`, if that is not LXD's. */
+  readonly programs?: string;
+  /** Runs the client in a network namespace. */
+  readonly launcher?: readonly string[];
 }
 
 /** What differs from run to run. */
@@ -22,18 +26,18 @@ const varying = [
   [/\b10\.\d+\.\d+\.\d+\b/g, 'ADDRESS'],
   [/^PID: \d+/gm, 'PID: N'],
   // lxc adds this only if an operation fails after it has read it once.
-  [/^Try `lxc info --show-log .*\n/gm, ''],
+  [/^Try `(lxc|incus) info --show-log .*\n/gm, ''],
   [/ +$/gm, ''],
 ] as const;
 
 /** Returns the exit code and the normalized output, with standard error merged into it. */
 export async function runLine(
-  { lxdDirectory, home, image, names, octet }: Side,
+  { lxdDirectory, home, image, names, octet, programs = lxdPrograms, launcher = [] }: Side,
   line: string,
 ): Promise<string> {
   await mkdir(home, { recursive: true });
   const env = {
-    PATH: `${lxdPrograms}:/usr/bin:/bin`,
+    PATH: `${programs}:/usr/bin:/bin`,
     HOME: home,
     LXD_DIR: lxdDirectory,
     LXD_CONF: path.join(home, 'config'),
@@ -43,7 +47,7 @@ export async function runLine(
   };
   const { code, output } = await new Promise<{ code: unknown; output: string }>((resolve) => {
     const script = `exec 2>&1 </dev/null\n${line}`;
-    execFile('sh', ['-c', script], { cwd: home, env, timeout: 90_000 }, (error, stdout) =>
+    execFile('env', [...launcher, 'sh', '-c', script], { cwd: home, env, timeout: 90_000 }, (error, stdout) =>
       resolve({ code: error?.code ?? error?.signal ?? 0, output: stdout }),
     );
   });

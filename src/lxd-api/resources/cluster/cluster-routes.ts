@@ -23,6 +23,8 @@ export const clusterRoutes: RouteGroup = {
       'clustering_edit_roles',
       'clustering_architecture',
       'clustering_failure_domains',
+      'clustering_restore_skip_mode',
+      'clustering_evacuation_force',
     ],
     ...[
       'clustering_description',

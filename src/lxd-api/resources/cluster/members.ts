@@ -168,13 +168,18 @@ async function changeState(call: Call): Promise<Reply> {
   const body = await call.readBody();
   const action = body.text('action');
   const mode = body.text('mode');
+  const isForced = body.flag('force') === true;
   body.finish();
   if (action !== 'evacuate' && action !== 'restore')
     throw new LxdError(400, `Unknown action "${action ?? ''}"`);
   const isLeaving = action === 'evacuate';
   if (!isLeaving && mode !== undefined && mode !== 'skip') throw new LxdError(400, `Invalid mode "${mode}"`);
   const evacuation: MemberEvacuation = isLeaving
-    ? { mode: mode as MemberEvacuation['mode'], skipReturn: undefined } // the API refuses other values
+    ? {
+        mode: mode as MemberEvacuation['mode'],
+        skipReturn: undefined,
+        ...(isForced && { ignoreQuorum: true }),
+      } // the API refuses other values
     : {
         mode: undefined,
         ignoreQuorum: undefined,

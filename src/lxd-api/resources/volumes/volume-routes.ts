@@ -42,6 +42,7 @@ export const volumeRoutes: RouteGroup = {
       'storage_api_local_volume_handling',
       'storage_api_volume_snapshots',
       'storage_api_project',
+      'cluster_internal_custom_volume_copy',
     ],
     ...[
       'custom_block_volumes',

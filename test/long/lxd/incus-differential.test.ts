@@ -1,0 +1,3 @@
+import { describeDifferential } from '../../support/lxc/describe-differential.ts';
+
+describeDifferential('incus', 86);
