@@ -71,7 +71,7 @@ describe('the web page: signing in, and rights', function () {
     },
   );
 
-  flow('signs in by a link once, and not with the same again', '', stranger, async (first, begin) => {
+  flow('accepts a sign-in link only once', '', stranger, async (first, begin) => {
     const link = (await runMuster(cluster(), ['ui', '--link'])).trim();
     await first.page.goto(link);
     await first.find('heading', 'Cluster').waitFor();
@@ -89,7 +89,7 @@ describe('the web page: signing in, and rights', function () {
   });
 
   flow(
-    'comes back to the same view with its unsaved form when a session was ended',
+    'restores the view and its unsaved form after a new sign-in',
     'instances/default/web/yaml',
     stranger,
     async (visit, begin) => {
@@ -115,7 +115,7 @@ describe('the web page: signing in, and rights', function () {
     await visit.find('button', 'Account of system:serviceaccount:default:view').waitFor();
   });
 
-  flow("opens none of one person's shells for the next", 'instances', stranger, async (visit) => {
+  flow("does not reopen one user's shells for the next user", 'instances', stranger, async (visit) => {
     visit.expect(/status of 401|net::ERR_|WebSocket/);
     await signIn(visit, 'edit');
     await visit.press('Shell web');
@@ -132,7 +132,7 @@ describe('the web page: signing in, and rights', function () {
     assert.deepEqual(sockets, []);
   });
 
-  flow('has every button of a viewer off, and each says why', 'instances', stranger, async (visit) => {
+  flow('disables every action for a viewer, and gives the reason', 'instances', stranger, async (visit) => {
     await signIn(visit, 'view');
     const before = await cluster().get(instances, 'web');
     const messages = visit.find('status', 'Messages');
@@ -178,7 +178,7 @@ describe('the web page: signing in, and rights', function () {
     assert.deepEqual((await cluster().get(instances, 'web')).metadata.generation, before.metadata.generation);
   });
 
-  flow('gives a role and sets a quota in the words of the docs', 'rolebindings', async (visit) => {
+  flow('grants a role and sets a quota through their forms', 'rolebindings', async (visit) => {
     await visit.press('Grant role');
     await visit.fill('Subject', 'Bob@example.org');
     await visit.page.getByLabel('Role', { exact: true }).selectOption('operator');
@@ -222,23 +222,27 @@ describe('the web page: signing in, and rights', function () {
     await visit.see(visit.find('main'), 'No problems');
   });
 
-  flow('makes a token that signs in, and answers who may what', 'serviceaccounts', async (visit, begin) => {
-    await visit.press('Create token view');
-    await visit.press('Create');
-    const token = await visit.find('dialog').getByText(/^ey/).innerText();
-    await visit.press('Close');
-    const other = await begin('account', stranger);
-    await other.fill('Or paste a token', token);
-    await other.press('Sign in');
-    await other.see(other.find('region', 'Your sessions'), 'Current session');
+  flow(
+    'creates a working token, and shows who has which permission',
+    'serviceaccounts',
+    async (visit, begin) => {
+      await visit.press('Create token view');
+      await visit.press('Create');
+      const token = await visit.find('dialog').getByText(/^ey/).innerText();
+      await visit.press('Close');
+      const other = await begin('account', stranger);
+      await other.fill('Or paste a token', token);
+      await other.press('Sign in');
+      await other.see(other.find('region', 'Your sessions'), 'Current session');
 
-    await visit.click(visit.find('link', 'Permissions'));
-    await visit.page.getByLabel('Namespace', { exact: true }).selectOption('default');
-    await visit.fill('Verb', 'create');
-    await visit.fill('Resource', 'instances/exec');
-    await visit.page.keyboard.press('Enter');
-    const answer = visit.find('region', 'Who can perform an action');
-    await visit.see(answer, 'ServiceAccount edit');
-    assert.doesNotMatch(await answer.innerText(), /ServiceAccount view/);
-  });
+      await visit.click(visit.find('link', 'Permissions'));
+      await visit.page.getByLabel('Namespace', { exact: true }).selectOption('default');
+      await visit.fill('Verb', 'create');
+      await visit.fill('Resource', 'instances/exec');
+      await visit.page.keyboard.press('Enter');
+      const answer = visit.find('region', 'Who can perform an action');
+      await visit.see(answer, 'ServiceAccount edit');
+      assert.doesNotMatch(await answer.innerText(), /ServiceAccount view/);
+    },
+  );
 });

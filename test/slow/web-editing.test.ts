@@ -47,7 +47,7 @@ describe('the web page: forms and YAML', function () {
   };
 
   flow(
-    'has form and YAML follow each other, with the diff and whose fields change',
+    'keeps the form and the YAML in sync, and shows the diff and the field owners',
     editor,
     async (visit) => {
       const yaml = visit.find('textbox', 'YAML');
@@ -85,7 +85,7 @@ describe('the web page: forms and YAML', function () {
     },
   );
 
-  flow('does not undo what somebody has changed since', editor, async (visit) => {
+  flow('refuses to undo a change that another user has changed again', editor, async (visit) => {
     await visit.fill('Description', 'mine');
     await save(visit);
     await patch({ description: 'theirs' });
@@ -94,48 +94,40 @@ describe('the web page: forms and YAML', function () {
     assert.equal((await specOfWeb()).description, 'theirs');
   });
 
-  flow(
-    'merges what kubectl changes while the form is open, and asks where both have',
-    editor,
-    async (visit) => {
-      await visit.fill('Description', 'by the form');
-      await visit.fill('Memory', '400MiB');
-      await patch({ resources: { cpus: 1 }, description: 'by kubectl' });
-      await visit.see(visit.find('alert'), 'changed spec.description to by kubectl while you were editing');
-      await visit.see(visit.find('group', 'Form'), 'Another client just set this to 1.');
-      await visit.page.reload();
-      await visit.see(visit.find('alert'), 'changed spec.description to by kubectl while you were editing');
-      assert.equal(await visit.find('button', 'Save').getAttribute('aria-disabled'), 'true');
-      await visit.press('Keep mine');
-      await visit.page.reload();
-      await save(visit);
-      const { description, resources } = await specOfWeb();
-      assert.deepEqual([description, resources], ['by the form', { cpus: 1, memory: '400MiB' }]);
-    },
-  );
+  flow('merges changes by kubectl into an open form, and asks about conflicts', editor, async (visit) => {
+    await visit.fill('Description', 'by the form');
+    await visit.fill('Memory', '400MiB');
+    await patch({ resources: { cpus: 1 }, description: 'by kubectl' });
+    await visit.see(visit.find('alert'), 'changed spec.description to by kubectl while you were editing');
+    await visit.see(visit.find('group', 'Form'), 'Another client just set this to 1.');
+    await visit.page.reload();
+    await visit.see(visit.find('alert'), 'changed spec.description to by kubectl while you were editing');
+    assert.equal(await visit.find('button', 'Save').getAttribute('aria-disabled'), 'true');
+    await visit.press('Keep mine');
+    await visit.page.reload();
+    await save(visit);
+    const { description, resources } = await specOfWeb();
+    assert.deepEqual([description, resources], ['by the form', { cpus: 1, memory: '400MiB' }]);
+  });
 
-  flow(
-    'says what is wrong at its field before anything is saved, and completes from the schema',
-    editor,
-    async (visit) => {
-      visit.expect(/status of 4(00|22)/);
+  flow('shows an error at its field before saving, and completes from the schema', editor, async (visit) => {
+    visit.expect(/status of 4(00|22)/);
 
-      await visit.fill('CPUs', '0');
-      await visit.see(visit.find('alert'), /spec.resources.cpus.*greater than or equal to 1/);
-      assert.equal(await visit.page.getByLabel('CPUs', { exact: true }).getAttribute('aria-invalid'), 'true');
-      await visit.press('Discard');
-      await visit.click(visit.find('textbox', 'YAML').getByText('busybox').last());
-      await visit.page.keyboard.press('End');
-      await visit.page.keyboard.type('\nheali');
-      await visit.see(visit.find('alert'), 'Invalid YAML');
-      await visit.find('option', 'healing').click();
-      await visit.page.keyboard.type('never');
-      await visit.page.keyboard.press('Tab');
-      await visit.see(visit.find('region', 'Changes'), /spec.healing\s*never/);
-    },
-  );
+    await visit.fill('CPUs', '0');
+    await visit.see(visit.find('alert'), /spec.resources.cpus.*greater than or equal to 1/);
+    assert.equal(await visit.page.getByLabel('CPUs', { exact: true }).getAttribute('aria-invalid'), 'true');
+    await visit.press('Discard');
+    await visit.click(visit.find('textbox', 'YAML').getByText('busybox').last());
+    await visit.page.keyboard.press('End');
+    await visit.page.keyboard.type('\nheali');
+    await visit.see(visit.find('alert'), 'Invalid YAML');
+    await visit.find('option', 'healing').click();
+    await visit.page.keyboard.type('never');
+    await visit.page.keyboard.press('Tab');
+    await visit.see(visit.find('region', 'Changes'), /spec.healing\s*never/);
+  });
 
-  flow('says what waits for the next start, and takes that back', editor, async (visit) => {
+  flow('shows a change that needs a restart, and reverts it', editor, async (visit) => {
     await unfold(visit, 'Cloud-init');
     await visit.fill('User data', '#cloud-config\n');
     await save(visit);
@@ -160,7 +152,7 @@ describe('the web page: forms and YAML', function () {
   });
 
   flow(
-    'says whom the change of a profile concerns, and who has changed what when',
+    'lists the instances that a profile change affects, and the history of changes',
     'profiles/default/small/yaml',
     async (visit) => {
       await visit.fill('Description', 'little');
@@ -209,7 +201,7 @@ describe('the web page: forms and YAML', function () {
     assert.equal((await cluster().get(profiles, 'small')).spec.description, 'tiny');
   });
 
-  flow('has a list, a page and a form for a kind that it has never heard of', 'kinds', async (visit) => {
+  flow('has a list, a page and a form for a custom kind', 'kinds', async (visit) => {
     const spec = {
       type: 'object',
       required: ['colour'],
@@ -324,7 +316,7 @@ describe('the web page: forms and YAML', function () {
   });
 
   flow(
-    'makes a volume and attaches it, and says whom the deletion of its pool concerns',
+    'creates and attaches a volume, and lists the users of its pool before a deletion',
     'volumes',
     async (visit) => {
       visit.expect(/status of 422/);
@@ -407,7 +399,7 @@ describe('the web page: forms and YAML', function () {
     await visit.see(visit.find('region', 'About'), /Content type\s*iso/);
   });
 
-  flow('makes a network, and shows who has which address', 'networks', async (visit) => {
+  flow('creates a network, and shows its address leases', 'networks', async (visit) => {
     await visit.press('New network');
     await visit.fill('Name', 'second');
     await visit.press('Create');
@@ -422,7 +414,7 @@ describe('the web page: forms and YAML', function () {
   });
 
   flow(
-    'has every view in the dark, and at twice the size',
+    'shows every view in dark mode, and at 200 % zoom',
     '',
     { colorScheme: 'dark', viewport: { width: 683, height: 430 } },
     async (visit) => {

@@ -27,12 +27,12 @@ describe('the web page: hostile texts', function () {
   const flow = useBrowser(cluster);
 
   // The views of all other kinds take minutes: they are in long/clients/web-hostile.test.ts.
-  flow('opens nothing and breaks nothing with one in every field of an instance', 'account', (visit) =>
+  flow('shows hostile text in every field of an instance as plain text', 'account', (visit) =>
     showHostileObjects(cluster(), visit, [instances]),
   );
 
   flow(
-    'shows those that really get through as text: of a tenant, and of a guest',
+    'shows hostile text from a tenant and from a guest as plain text',
     'instances/default/web',
     async (visit) => {
       await cluster().apply(buildInstance('web', { description: hostileText.slice(0, 250) }));
@@ -87,7 +87,7 @@ describe('the web page: hostile texts', function () {
     await visit.see(visit.find('region', 'Log'), 'survived');
   });
 
-  flow("does not take a tenant's namesake for the one that is meant", 'instances', async (visit) => {
+  flow('does not confuse instances of the same name in two namespaces', 'instances', async (visit) => {
     await cluster().kubectl(['create', 'namespace', 'aaa']);
     await cluster().apply({ ...buildInstance('web'), metadata: { name: 'web', namespace: 'aaa' } });
     await visit.see(visit.find('status', 'Count'), '2');

@@ -47,7 +47,7 @@ describe('the web page: instances', function () {
     await visit.see(visit.find('region', 'Dock'), answer);
   };
 
-  flow('shows what others make, change and delete, without a reload', 'instances', async (visit) => {
+  flow('shows what other clients create, change and delete, without a reload', 'instances', async (visit) => {
     await cluster().apply(buildInstance('guest', { running: false }));
     await visit.see(visit.row('guest'), 'Stopped');
     await cluster().apply(buildInstance('guest', { running: true }));
@@ -71,7 +71,7 @@ describe('the web page: instances', function () {
   });
 
   flow(
-    'task: says why one does not run with no click, and the whole chain with one',
+    'task: shows why an instance does not run with no click, and the root cause with one',
     'instances',
     async (visit) => {
       await cluster().apply(buildImage('lost', { source: { file: 'lost.tar.xz', member: 'n2' } }));
@@ -94,7 +94,7 @@ describe('the web page: instances', function () {
     assert.equal(visit.clickCount, 2);
   });
 
-  flow('does the same by the keyboard alone, and gives the focus back', 'instances', async (visit) => {
+  flow('completes the tasks by keyboard alone, and restores the focus', 'instances', async (visit) => {
     const { keyboard } = visit.page;
     const focused = () =>
       visit.page.evaluate('document.activeElement.ariaLabel ?? document.activeElement.textContent');
@@ -133,7 +133,7 @@ describe('the web page: instances', function () {
     assert.equal(visit.clickCount, 0);
   });
 
-  flow('stops, starts and deletes many at once, and takes a stop back', 'instances', async (visit) => {
+  flow('stops, starts and deletes many instances at once, and undoes a stop', 'instances', async (visit) => {
     const names = ['busybox-1', 'typed'];
     for (const name of names) await visit.click(visit.find('checkbox', `Select ${name}`));
     await visit.press('Stop');
@@ -154,7 +154,7 @@ describe('the web page: instances', function () {
     assert.equal((await cluster().list(instances)).length, 2);
   });
 
-  flow('restarts only those of a selection that run', 'instances', async (visit) => {
+  flow('restarts only the running instances of a selection', 'instances', async (visit) => {
     await cluster().apply(buildInstance('idle', { running: false }));
     await visit.see(visit.row('idle'), 'Stopped');
     for (const name of ['db', 'idle']) await visit.click(visit.find('checkbox', `Select ${name}`));
@@ -164,7 +164,7 @@ describe('the web page: instances', function () {
     await cluster().kubectl(['delete', 'instance', 'idle']);
   });
 
-  flow('restarts none that may not start again', 'instances', async (visit) => {
+  flow('does not restart an instance that could not start again', 'instances', async (visit) => {
     const setProfiles = (profiles: readonly string[] | null) =>
       cluster().kubectl([
         'patch',
@@ -181,7 +181,7 @@ describe('the web page: instances', function () {
     await waitUntilReady(cluster(), ['db']);
   });
 
-  flow('keeps a whole view in its address', 'instances', async (visit, begin) => {
+  flow('keeps the state of a view in its URL', 'instances', async (visit, begin) => {
     await visit.fill('Filter', 'label:app=shop');
     await visit.press('Group');
     await visit.click(visit.find('menuitemcheckbox', 'Member'));
@@ -205,7 +205,7 @@ describe('the web page: instances', function () {
   });
 
   flow(
-    'keeps a shell over another view and a reload, and ends it when it is closed',
+    'keeps a shell across navigation and a reload, and ends it when it is closed',
     'instances',
     async (visit) => {
       await visit.press('Shell web');
@@ -400,7 +400,7 @@ describe('the web page: instances', function () {
     await visit.see(visit.find('region', 'Status by member'), /n1\s*Ready.*n2\s*Ready/s);
   });
 
-  flow('explains a placement, and shows what is used', 'instances/default/db', async (visit) => {
+  flow('explains a placement, and shows the resource usage', 'instances/default/db', async (visit) => {
     await visit.see(visit.find('region', /^Placement on n\d$/), /n\d\s*Selected/);
     await visit.see(visit.find('region', 'Usage'), /Memory\s*[\d.]+ [KM]iB/);
     await visit.see(visit.find('figure', /^CPU/), /(\d\.\d\d CPUs){3}0\d\d:\d\d\d\d:\d\d/);

@@ -108,7 +108,7 @@ describe('the web page: members, and their failures', function () {
   });
 
   flow(
-    'goes on through another member when its own is killed, and says so',
+    'fails over to another member when its own is killed, and says so',
     'instances',
     async (visit, begin) => {
       await untilAllVote();
@@ -150,7 +150,7 @@ describe('the web page: members, and their failures', function () {
   );
 
   flow(
-    'reads on without a quorum, also after a reload, and changes nothing',
+    'stays readable without a quorum, also after a reload, and disables changes',
     'instances',
     { way: 'link' },
     async (visit) => {

@@ -34,7 +34,7 @@ import {
   startOn,
 } from './follow.ts';
 import { grantNew, revokeAutomatic } from './grants.ts';
-import { getInstance, readRelatedObjects } from './read-surroundings.ts';
+import { getInstance, readRelatedObjects } from './read-related-objects.ts';
 import { getSnapshot } from './snapshot-routes.ts';
 import { readLayer, readOnlyFields, readProfiles, refuseVolatile, writeInstance } from './write-layer.ts';
 import { formatSettings, withSettingsOf } from '../../api/storage/snapshot-settings.ts';

@@ -18,7 +18,7 @@ import { getObject, listObjects } from '../objects.ts';
 import { LxdError, notSupported, type Reply } from '../reply.ts';
 import { createOperation, endOperation, followInstance, followOperation, startOn } from './follow.ts';
 import { revokeAutomatic } from './grants.ts';
-import { getInstance } from './read-surroundings.ts';
+import { getInstance } from './read-related-objects.ts';
 
 interface StateChange {
   readonly action: keyof typeof actions;

@@ -15,7 +15,7 @@ import { notSupported, type Reply, LxdError } from '../reply.ts';
 import { startTransfer } from '../run-transfer.ts';
 import { followChange } from './change-instance.ts';
 import { createOperation, followOperation, startOn } from './follow.ts';
-import { readRelatedObjects } from './read-surroundings.ts';
+import { readRelatedObjects } from './read-related-objects.ts';
 import { getSnapshot, listSnapshots } from './snapshot-routes.ts';
 import { readLayer, readProfiles, writeInstance } from './write-layer.ts';
 import { type CopyJob, copyWithGrant } from './grant-copy.ts';

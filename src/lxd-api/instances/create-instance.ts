@@ -23,7 +23,7 @@ import { importBackup } from '../streams/import-backup.ts';
 import { copyInstance } from './copy-instance.ts';
 import { diskTimeoutMs, followInstance, startOn } from './follow.ts';
 import { grantNew } from './grants.ts';
-import { readRelatedObjects } from './read-surroundings.ts';
+import { readRelatedObjects } from './read-related-objects.ts';
 import { readLayer, readProfiles, refuseVolatile, writeInstance } from './write-layer.ts';
 import { readInstanceType } from '../../lxd/read-instance-type.ts';
 import { build } from '../resources/writes.ts';

@@ -18,7 +18,7 @@ import { followChange, isUp } from './change-instance.ts';
 import { readPlacement } from './create-instance.ts';
 import { diskTimeoutMs, followInstance, startOn } from './follow.ts';
 import { grantLike, revokeAutomatic } from './grants.ts';
-import { getInstance } from './read-surroundings.ts';
+import { getInstance } from './read-related-objects.ts';
 import { listSnapshots } from './snapshot-routes.ts';
 import { copyWithGrant } from './grant-copy.ts';
 

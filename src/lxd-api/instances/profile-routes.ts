@@ -14,7 +14,7 @@ import { changeObject, checkName, findObject, getObject, listIfAllowed, listObje
 import { created, LxdError, sync, type Reply } from '../reply.ts';
 import { hideDevices, splitDevices } from './first-profile.ts';
 import { grantForProfile } from './grants.ts';
-import { readPoolsOfVolumes } from './read-surroundings.ts';
+import { readPoolsOfVolumes } from './read-related-objects.ts';
 import { readLayer, readOnlyFields, writeLayer } from './write-layer.ts';
 import { build, remove } from '../resources/writes.ts';
 

@@ -17,7 +17,7 @@ import { pathOf, replyWithList, widenToAllProjects } from '../collection.ts';
 import { etagOf } from '../etag.ts';
 import { listIfAllowed, listObjects } from '../objects.ts';
 import { sync, type Reply } from '../reply.ts';
-import { getInstance, isInCollection, readRelatedObjects } from './read-surroundings.ts';
+import { getInstance, isInCollection, readRelatedObjects } from './read-related-objects.ts';
 import { isLxdBackup, selectSnapshots } from '../../api/storage/snapshot-names.ts';
 import { showBackup } from '../streams/backups.ts';
 

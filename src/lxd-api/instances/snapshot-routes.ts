@@ -19,7 +19,7 @@ import { changeObject, checkName, listObjects, requireFreeName } from '../object
 import { LxdError, notFound, sync, type Reply } from '../reply.ts';
 import { create, waitUntilReady, discard, remove } from '../resources/writes.ts';
 import { diskTimeoutMs, resourcesOf, startOn } from './follow.ts';
-import { getInstance, readRelatedObjects } from './read-surroundings.ts';
+import { getInstance, readRelatedObjects } from './read-related-objects.ts';
 import { readOnlyFields } from './write-layer.ts';
 
 const all = '/instances/:name/snapshots';

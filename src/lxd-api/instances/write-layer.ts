@@ -23,7 +23,7 @@ import type { Body } from '../body.ts';
 import type { Call } from '../call.ts';
 import { findObject, listIfAllowed } from '../objects.ts';
 import { LxdError } from '../reply.ts';
-import { readSite } from './read-surroundings.ts';
+import { readSite } from './read-related-objects.ts';
 import { create } from '../resources/writes.ts';
 import { ignoreReasons } from '../../api/api-error.ts';
 import { containsSubnet } from '../../base/net/subnets.ts';

@@ -7,7 +7,7 @@ import { asObject, parseJson } from '../../base/json-object.ts';
 import type { IncomingSnapshot } from '../../restore/run-reception.ts';
 import { Body } from '../body.ts';
 import type { Call } from '../call.ts';
-import { readRelatedObjects } from '../instances/read-surroundings.ts';
+import { readRelatedObjects } from '../instances/read-related-objects.ts';
 import { readLayer, readProfiles, writeInstance } from '../instances/write-layer.ts';
 import { checkName } from '../objects.ts';
 import type { Header, OfferedSnapshot } from './messages.ts';

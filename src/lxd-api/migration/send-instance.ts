@@ -15,7 +15,7 @@ import type { Body } from '../body.ts';
 import type { Call } from '../call.ts';
 import { resourcesOf } from '../instances/follow.ts';
 import { requireGranted } from '../instances/grants.ts';
-import { readRelatedObjects } from '../instances/read-surroundings.ts';
+import { readRelatedObjects } from '../instances/read-related-objects.ts';
 import { formatJson, type Reply } from '../reply.ts';
 import { subresourcePath } from '../streams/subresource.ts';
 import { ownTransport, type OfferedSnapshot } from './messages.ts';

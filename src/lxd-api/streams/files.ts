@@ -8,7 +8,7 @@ import { createDeadline } from '../../base/deadline.ts';
 import { orAborted } from '../../base/or-aborted.ts';
 import { sendContent, type ContentExchange } from '../../runtime/send-content.ts';
 import type { Call } from '../call.ts';
-import { getInstance } from '../instances/read-surroundings.ts';
+import { getInstance } from '../instances/read-related-objects.ts';
 import { LxdError, sync, type Reply } from '../reply.ts';
 import { readHeader, subresourcePath } from './subresource.ts';
 

@@ -4,7 +4,7 @@ import type { Instance } from '../../api/generated/instance.ts';
 import { sendContent } from '../../runtime/send-content.ts';
 import type { Call } from '../call.ts';
 import { pathOf } from '../collection.ts';
-import { getInstance } from '../instances/read-surroundings.ts';
+import { getInstance } from '../instances/read-related-objects.ts';
 import { LxdError, notFound, sync, type Reply } from '../reply.ts';
 import { recordingsOf } from './recordings.ts';
 import { subresourcePath } from './subresource.ts';

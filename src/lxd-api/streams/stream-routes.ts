@@ -4,7 +4,7 @@ import { instances } from '../../api/generated/resources.ts';
 import type { RemoteProgram } from '../../runtime/run-remote.ts';
 import type { Call, RouteGroup } from '../call.ts';
 import { pathOf } from '../collection.ts';
-import { getInstance } from '../instances/read-surroundings.ts';
+import { getInstance } from '../instances/read-related-objects.ts';
 import { LxdError, notSupported, type Reply } from '../reply.ts';
 import { takeConnection } from '../upgrade.ts';
 import { backupRoutes } from './backups.ts';

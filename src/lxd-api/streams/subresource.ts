@@ -2,7 +2,7 @@ import type { Instance } from '../../api/generated/instance.ts';
 import { instances } from '../../api/generated/resources.ts';
 import { runRemote, type RemoteProgram, type RemoteStreams } from '../../runtime/run-remote.ts';
 import type { Call } from '../call.ts';
-import { getInstance } from '../instances/read-surroundings.ts';
+import { getInstance } from '../instances/read-related-objects.ts';
 import { LxdError } from '../reply.ts';
 
 /** Returns the instance if it is running. Otherwise throws with LXD's exact error messages, because Ansible matches on them. */

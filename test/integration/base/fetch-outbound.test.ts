@@ -26,7 +26,7 @@ const readFailure = (url: string, init?: OutboundInit): Promise<string> =>
     .then((response) => response.text())
     .then(() => 'no failure', describeError);
 
-describe('base/net/fetchOutbound', () => {
+describe('base/net/outbound/fetch-outboundOutbound', () => {
   const tls = createSelfSigned();
 
   it('sends a form and bytes with their length', async () => {

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { takeBackup } from '../../../src/cli/backup/store-backup.ts';
 import { resolveOutputFile } from '../../../src/cli/shared/output-file.ts';
 
-describe('cli/output-file', () => {
+describe('cli/shared/output-file', () => {
   let directory = '';
   const at = (name: string): string => join(directory, name);
   before(() => {

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { replaceKubeconfig } from '../../../src/cli/shared/replace-kubeconfig.ts';
 import { replaceFile } from '../../../src/base/replace-file.ts';
 
-describe('cli/replace-kubeconfig', () => {
+describe('cli/shared/replace-kubeconfig', () => {
   it('succeeds while musterd rewrites the same file, and leaves one complete version', async () => {
     using directory = mkdtempDisposableSync(join(tmpdir(), 'muster-kubeconfig-'));
     const file = join(directory.path, 'admin.kubeconfig');

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { savePulled } from '../../../src/cli/instance/shared/save-pulled.ts';
 
-describe('cli/instance/save-pulled', () => {
+describe('cli/instance/shared/save-pulled', () => {
   let directory: string;
   const at = (name: string): string => join(directory, name);
   const save = (name: string) => savePulled(Readable.from(['new']), at(name), 0o4700);

@@ -11,7 +11,7 @@ import type { PoolRecord } from '../../../src/hostagent/storage/pool-agent.ts';
 import { createSimStorageDriver } from '../../../src/hostagent/storage/sim/sim-storage-driver.ts';
 import { neverAborted as signal } from '../../support/build-objects.ts';
 
-describe('hostagent/instance/instance-disks', () => {
+describe('hostagent/instance-disks', () => {
   it('does not mistake a custom volume for the disk of an instance in the namespace "volume"', async () => {
     await using directory = await mkdtempDisposable(join(tmpdir(), 'muster-disks-'));
     const driver = createSimStorageDriver('dir', systemClock);

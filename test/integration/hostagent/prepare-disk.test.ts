@@ -25,7 +25,7 @@ const snapshot = {
   status: { takenAt: '2026-01-01T00:00:00Z' },
 };
 
-describe('hostagent/instance/prepare-disk: a wish that changes while its job is under way', () => {
+describe('hostagent/instance/disk/prepare-disk: a wish that changes while its job is under way', () => {
   let directory = '';
   beforeEach(() => {
     directory = mkdtempSync(join(tmpdir(), 'muster-prepare-'));

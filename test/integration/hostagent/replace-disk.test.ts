@@ -19,7 +19,7 @@ import { buildInstance, neverAborted as signal } from '../../support/build-objec
 const ignore = () => undefined;
 const volume = volumeName('default_web', 'u1');
 
-describe('hostagent/instance/prepare-disk: restored backups and pool moves', () => {
+describe('hostagent/instance/disk/prepare-disk: restored backups and pool moves', () => {
   let directory = '';
   beforeEach(() => {
     directory = mkdtempSync(join(tmpdir(), 'muster-prepare-'));

@@ -34,7 +34,7 @@ const signal = new AbortController().signal;
 const hostName = 'default_web';
 const id = volumeName(hostName, 'u1');
 
-describe('hostagent/instance/look-after-strays, with a disk that comes and goes', () => {
+describe('hostagent/strays, with a disk that comes and goes', () => {
   let directory = '';
 
   beforeEach(() => {

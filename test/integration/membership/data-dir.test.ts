@@ -7,7 +7,7 @@ import { clearDataDir, findForeignEntry } from '../../../src/daemon/data-dir-ent
 import { describeDataDir } from '../../../src/membership/files/data-dir.ts';
 import { makePlaces } from '../../../src/hostagent/host-places.ts';
 
-describe('daemon/data-dir: what the host agent made', () => {
+describe('membership/files/data-dir: what the host agent made', () => {
   const held: { root?: string } = {};
   const root = (): string => held.root ?? '';
 

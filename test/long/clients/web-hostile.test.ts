@@ -8,7 +8,7 @@ describe('long: the web page with hostile texts', function () {
   const cluster = useTestCluster({ name: 'webk', subnet: 108, members: 1 });
   const flow = useBrowser(cluster);
 
-  flow('opens nothing and breaks nothing with one in every field of every kind', 'account', (visit) =>
+  flow('shows hostile text in every field of every kind as plain text', 'account', (visit) =>
     showHostileObjects(cluster(), visit, knownResources),
   );
 });

@@ -144,7 +144,7 @@ export function testRoundTrip({ name, subnet, isWhole }: RoundTripOptions): void
     await work('upgraded', newest - 1);
   });
 
-  flow('shows the hold on the web page', 'members', async (visit) => {
+  flow('shows the upgrade hold on the web page', 'members', async (visit) => {
     await visit.see(visit.find('note', 'Upgrade'), `held at ${newest - 1} until ${firstUntil}`);
   });
 

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 
 import { findConfigProblems, instanceConfigPrefixes } from '../../../src/api/instance/config-keys.ts';
 
-describe('api/config-keys', () => {
+describe('api/instance/config-keys', () => {
   const cases = [
     { keys: [], prefixes: instanceConfigPrefixes, want: [] },
     { keys: ['user.a', 'environment.HTTP_PROXY'], prefixes: instanceConfigPrefixes, want: [] },

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 
 import { addDuration, DurationError } from '../../../src/api/formats/duration.ts';
 
-describe('api/duration', () => {
+describe('api/formats/duration', () => {
   const cases = [
     { from: '2026-01-01T00:00:00Z', text: '3H', want: '2026-01-01T03:00:00.000Z' },
     { from: '2026-01-01T00:00:00Z', text: '1d 3H', want: '2026-01-02T03:00:00.000Z' },

@@ -15,7 +15,7 @@ const profiles: Record<string, ProfileSpec> = {
   large: { resources: { cpus: 8 }, config: { 'user.size': 'large' }, devices: { root: fastDisk } },
 };
 
-describe('api/expand-instance', () => {
+describe('api/instance/expand-instance', () => {
   const cases: {
     name: string;
     spec: Partial<InstanceSpec>;

@@ -4,7 +4,7 @@ import { findHostAccess, listDenied, findGrantedPath } from '../../../src/api/in
 
 const findDenied = (...given: Parameters<typeof listDenied>) => listDenied(...given).map(({ what }) => what);
 
-describe('api/host-access', () => {
+describe('api/instance/host-access', () => {
   const access = {
     ...findHostAccess(undefined, { name: 'web' }),
     nodes: ['/dev/zfs'],

@@ -17,7 +17,7 @@ const fields = {
 
 const encode = (value: unknown): string => Buffer.from(JSON.stringify(value)).toString('base64');
 
-describe('api/join-token', () => {
+describe('api/formats/join-token', () => {
   it('reads back what it wrote, blanks around it ignored', () => {
     assert.deepEqual(decodeJoinToken(` ${encodeJoinToken(token)}\n`), token);
   });

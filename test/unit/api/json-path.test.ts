@@ -18,7 +18,7 @@ const root = {
   },
 };
 
-describe('api/json-path', () => {
+describe('api/formats/json-path', () => {
   const cases: readonly { path: string; want: unknown[] }[] = [
     { path: '.spec.on', want: [false] },
     { path: 'spec.on', want: [false] },

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 
 import { formatBytes, parseBytes, QuantityError, humanizeBytes } from '../../../src/api/formats/quantity.ts';
 
-describe('api/quantity', () => {
+describe('api/formats/quantity', () => {
   const good = [
     { text: '0', want: 0 },
     { text: '1024', want: 1_024 },

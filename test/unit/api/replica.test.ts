@@ -8,7 +8,7 @@ import {
 } from '../../../src/api/link/replica.ts';
 import { buildInstance } from '../../support/build-objects.ts';
 
-describe('api/replica', () => {
+describe('api/link/replica', () => {
   const runs = [
     ['leader', 'standby', false, /^$/],
     ['leader', 'leader', false, /leader both here and in cluster b/],

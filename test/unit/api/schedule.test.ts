@@ -12,7 +12,7 @@ function listDue(schedule: string, hours: number, seed = 'u1'): readonly string[
     .map((ms) => new Date(ms).toISOString().slice(5, 16));
 }
 
-describe('api/schedule', () => {
+describe('api/formats/schedule', () => {
   const cases = [
     { schedule: '0 3 * * *', hours: 48, want: ['12-21T03:00', '12-22T03:00'] },
     { schedule: '*/20 1 * * *', hours: 24, want: ['12-21T01:00', '12-21T01:20', '12-21T01:40'] },

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { canonicalIp } from '../../../src/base/net/canonical-ip.ts';
 
-describe('base/canonical-ip', () => {
+describe('base/net/canonical-ip', () => {
   const cases: readonly [string, string][] = [
     ['FD77:0071:0::0100', 'fd77:71::100'],
     ['2001:db8:0:0:0:0:0:1', '2001:db8::1'],

@@ -8,7 +8,7 @@ import {
 const choose = (url: string, settings: ProxySettings, env: Environment = {}): string | undefined =>
   chooseProxy(new URL(url), settings, env)?.origin;
 
-describe('base/net/chooseProxy', () => {
+describe('base/net/outbound/choose-proxyProxy', () => {
   it('prefers the setting, then the lower-case variable, then the upper-case one, by scheme', () => {
     const env = {
       https_proxy: 'lower:1',

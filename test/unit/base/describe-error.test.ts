@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describeError } from '../../../src/base/describe-error.ts';
 
-describe('base/describeError', () => {
+describe('base/describe-errorError', () => {
   it('lists the causes without duplicates', () => {
     const wrapped = new Error('refused', { cause: new Error('refused') });
     assert.equal(describeError(new Error('asking', { cause: wrapped })), 'asking: refused');

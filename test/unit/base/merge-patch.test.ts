@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { applyMergePatch } from '../../../src/base/merge-patch.ts';
 
-describe('apiserver/patch/merge-patch', () => {
+describe('base/merge-patch', () => {
   // The examples of RFC 7386, appendix A.
   const cases: [target: unknown, patch: unknown, want: unknown][] = [
     [{ a: 'b' }, { a: 'c' }, { a: 'c' }],

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { buildIndex, parseIndex, specForImport } from '../../../src/api/formats/export-index.ts';
 
-describe('cli/export/export-index', () => {
+describe('api/formats/export-index', () => {
   it('reads what it has written, and no other format', () => {
     const disk = { digest: 'sha256:0', metadataBytes: 1_536 };
     const instance = { name: 'web', spec: { image: 'busybox' } };

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { findKubeconfigFiles } from '../../../src/cli/shared/kubeconfig-files.ts';
 
-describe('cli/kubeconfig-files', () => {
+describe('cli/shared/kubeconfig-files', () => {
   let home = '';
   let usual = '';
   let own = '';

@@ -4,7 +4,7 @@ import { memberColumns } from '../../../src/cli/cluster/list.ts';
 import { instanceColumns } from '../../../src/cli/instance/shared/instance-columns.ts';
 import { formatObjects, type OutputForm } from '../../../src/cli/shared/output.ts';
 
-describe('cli/output', () => {
+describe('cli/shared/output', () => {
   it('shows a member without a status', () => {
     const member = {
       apiVersion: 'muster.dev/v1alpha1',

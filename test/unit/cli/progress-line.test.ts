@@ -8,7 +8,7 @@ function show(isTTY: boolean, messages: readonly string[]): readonly string[] {
   return written;
 }
 
-describe('cli/progress-line', () => {
+describe('cli/shared/progress-line', () => {
   it('draws a bar on a terminal, within one line, and leaves nothing behind', () => {
     const lines = ['[##########          ] web: 50 %', 'x'.repeat(40), ''];
     assert.deepEqual(

@@ -5,7 +5,7 @@ import { followOperation } from '../../../src/cli/shared/run-operation.ts';
 import { buildCondition, neverAborted } from '../../support/build-objects.ts';
 import { MemoryClusterApi } from '../../support/controllers/memory-cluster-api.ts';
 
-describe('cli/run-operation', () => {
+describe('cli/shared/run-operation', () => {
   it('waits for the result of a cancellation that the controller has not seen yet', async () => {
     const copy = {
       apiVersion: operations.apiVersion,

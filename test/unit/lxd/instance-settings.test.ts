@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { configChangeFor } from '../../../src/lxd/instance-settings.ts';
 
-describe('cli/instance/instance-config', () => {
+describe('lxd/instance-settings', () => {
   const served: readonly [string, string, object][] = [
     ['limits.cpu', '2', { resources: { cpus: 2 } }],
     ['limits.cpu', '0-3', { resources: { cpuSet: '0-3' } }],

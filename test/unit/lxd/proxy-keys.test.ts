@@ -14,7 +14,7 @@ const translate = (values: Readonly<Record<string, string | undefined>>) =>
 const translateObjects = (preseed: Parameters<typeof translatePreseed>[0], member: string) =>
   translatePreseed(preseed, member, () => undefined).map(({ object }) => object);
 
-describe('lxd/translateProxyKeys', () => {
+describe('cli/init/translateProxyKeys', () => {
   it('takes the forms that LXD takes', () => {
     assert.deepEqual(
       translate({

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { dropFields } from '../../../src/manifests/apply-manifest.ts';
 
-describe('daemon/manifests/drop-fields', () => {
+describe('manifests/drop-fields', () => {
   const object = {
     apiVersion: 'v1',
     kind: 'Thing',

@@ -22,7 +22,7 @@ function plan(files: Record<string, string>, before: Record<string, ObjectRef[]>
   };
 }
 
-describe('daemon/manifests/plan-directory', () => {
+describe('manifests/plan-directory', () => {
   it('applies what others need first', () => {
     const files = {
       'a.yaml': `${manifest('Instance', 'i')}---\n${manifest('Other', 'o')}`,

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { formatUsage } from '../../../src/subresources/metrics/format-usage.ts';
 
-describe('subresources/format-usage', () => {
+describe('subresources/metrics/format-usage', () => {
   it('has the figures of each instance by the names of LXD', () => {
     const traffic = { bytes: 7, packets: 1, errors: 0, dropped: 0 };
     const web = {

@@ -6,7 +6,7 @@ const hour = 3600;
 const day = 86_400;
 const year = 365 * 86_400;
 
-describe('apiserver/table/human-age', () => {
+describe('api/formats/human-age', () => {
   const cases = [
     { seconds: -2, want: '<invalid>' },
     { seconds: -0.5, want: '0s' },

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { isApiError } from '../../../../src/api/api-error.ts';
 import { parseDeleteOptions } from '../../../../src/apiserver/verbs/write/delete-options.ts';
 
-describe('apiserver/verbs/delete-options', () => {
+describe('apiserver/verbs/write/delete-options', () => {
   const cases = [
     { name: 'needs nothing', body: {}, query: '', want: { isDryRun: false } },
     {

@@ -43,7 +43,7 @@ const objects = fc.array(
   { maxLength: 5 },
 );
 
-describe('apiserver/verbs/join-list', () => {
+describe('apiserver/verbs/read/join-list', () => {
   it('writes what building the list and encoding it would write', () => {
     fc.assert(
       fc.property(objects, versions, fc.boolean(), (all, storedVersion, hidesOwners) => {

@@ -7,7 +7,7 @@ const token = { revision: 7, after: 'a' };
 const text = formatContinueToken(token);
 const none = { limit: undefined, revision: undefined, token: undefined, isExact: false };
 
-describe('apiserver/verbs/list-options', () => {
+describe('apiserver/verbs/read/list-options', () => {
   const lists = [
     { query: '', want: none },
     { query: 'limit=5', want: { ...none, limit: 5 } },

@@ -8,7 +8,7 @@ const changeAt = (revision: number): Change => ({
   revision,
 });
 
-describe('apiserver/recent-lines', () => {
+describe('apiserver/verbs/watch/recent-lines', () => {
   it('encodes an event once for all watchers', () => {
     const lines = new RecentLines();
     const change = changeAt(1);

@@ -30,7 +30,7 @@ async function pass(clock: FakeClock, seconds: number): Promise<void> {
   }
 }
 
-describe('apiserver/verbs/watch-stream', () => {
+describe('apiserver/verbs/watch/watch-stream', () => {
   it('sends a bookmark after a long time without events', async () => {
     const { clock, stream, lines } = open(true);
     await pass(clock, 20);

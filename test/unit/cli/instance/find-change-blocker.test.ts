@@ -6,7 +6,7 @@ import { MemoryClusterApi } from '../../../support/controllers/memory-cluster-ap
 const ready = buildCondition('Ready');
 const message = 'network "nope" does not exist; available: musterbr0';
 
-describe('cli/instance/find-change-blocker', () => {
+describe('cli/instance/shared/find-change-blocker', () => {
   const cases = [
     { has: 'nothing when the change is there', conditions: [ready], want: undefined },
     {

@@ -3,7 +3,7 @@ import { bootSettings } from '../../../../src/api/defaults.ts';
 import { runByPriority } from '../../../../src/cli/instance/shared/in-boot-order.ts';
 import { buildInstance } from '../../../support/build-objects.ts';
 
-describe('cli/instance/in-boot-order', () => {
+describe('cli/instance/shared/in-boot-order', () => {
   const found = [
     buildInstance('web', { spec: { boot: { delaySeconds: 9 } } }),
     buildInstance('db', { spec: { boot: { priority: 5, delaySeconds: 20 } } }),

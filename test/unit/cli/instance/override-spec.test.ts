@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import type { InstanceSpec } from '../../../../src/api/generated/instance.ts';
 import { overrideSpec, type OverrideFlags } from '../../../../src/cli/instance/shared/override-spec.ts';
 
-describe('cli/instance/override-spec', () => {
+describe('cli/instance/shared/override-spec', () => {
   const original: InstanceSpec = {
     config: { 'user.a': '1' },
     devices: { eth0: { type: 'nic', nic: { network: 'old', ipv4Address: '10.0.0.5' } } },

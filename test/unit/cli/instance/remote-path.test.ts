@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { parseRemotePath } from '../../../../src/cli/instance/shared/remote-path.ts';
 
-describe('cli/instance/remote-path', () => {
+describe('cli/instance/shared/remote-path', () => {
   it('reads INSTANCE/PATH', () => {
     assert.deepEqual(parseRemotePath('web/etc//hosts'), {
       instance: 'web',

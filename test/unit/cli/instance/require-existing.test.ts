@@ -17,7 +17,7 @@ import {
 } from '../../../support/build-objects.ts';
 import { MemoryClusterApi } from '../../../support/controllers/memory-cluster-api.ts';
 
-describe('cli/instance/require-existing', () => {
+describe('cli/instance/shared/require-existing', () => {
   const { apiVersion, kind } = namespaces;
   const connection = {
     clusterApi: new MemoryClusterApi([

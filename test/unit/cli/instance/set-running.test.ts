@@ -30,7 +30,7 @@ const ready = buildCondition('Ready');
 const stalled = buildCondition('Stalled', { message: 'no such image' });
 const offline = buildCondition('Ready', { status: 'Unknown', reason: 'MemberOffline' });
 
-describe('cli/instance/set-running', () => {
+describe('cli/instance/shared/set-running', () => {
   const connect = (found: readonly Instance[]) => ({
     clusterApi: new MemoryClusterApi(found),
     signal: neverAborted,

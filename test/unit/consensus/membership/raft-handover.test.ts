@@ -62,7 +62,7 @@ function start({ isLeading, candidateTakesMs }: { isLeading: boolean; candidateT
   return { office, clock, steps };
 }
 
-describe('consensus/raft-handover', () => {
+describe('consensus/membership/raft-handover', () => {
   for (const [what, given, want] of [
     [
       'waits for a slow candidate to take the vote before it hands over and goes',

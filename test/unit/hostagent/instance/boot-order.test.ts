@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { createBootOrder } from '../../../../src/hostagent/instance/start/boot-order.ts';
 import { FakeClock } from '../../../support/fake-clock.ts';
 
-describe('hostagent/instance/boot-order', () => {
+describe('hostagent/instance/start/boot-order', () => {
   const open = () => {
     const clock = new FakeClock();
     const order = createBootOrder(clock, [

@@ -7,7 +7,7 @@ import type { Informer } from '../../../../src/runtime/informer.ts';
 import { buildCondition, buildInstance, buildMember, neverAborted } from '../../../support/build-objects.ts';
 import { MemoryClusterApi } from '../../../support/controllers/memory-cluster-api.ts';
 
-describe('hostagent/instance/commit-report', () => {
+describe('hostagent/instance/status/commit-report', () => {
   const cases = [
     { name: 'writes while its member is online', online: 'True', want: 'Running' },
     { name: 'writes before anybody has judged its member', online: 'Unknown', want: 'Running' },

@@ -9,7 +9,7 @@ const build = (wanted: string, told: string) =>
   buildInstance('web', { spec: { rebuild: wanted, restore: { snapshot: wanted } }, status: done(told) });
 const disk = { pool: 'local', isMade: true, ...done('new') };
 
-describe('hostagent/instance/describe-carried-out', () => {
+describe('hostagent/instance/status/describe-carried-out', () => {
   it('reports what was done to the disk', () => {
     assert.deepEqual(describeCarriedOut(build('new', 'old'), disk), done('new'));
   });

@@ -14,7 +14,7 @@ function buildInstance(uid: string, member?: string): Instance {
   };
 }
 
-describe('hostagent/instance/judge-stray', () => {
+describe('hostagent/instance/strays/evaluate-stray', () => {
   const here = { uid: 'u1', isDeleted: false, isDiscarded: false };
   const cases = [
     { name: 'keeps what the API has lost', facts: here, current: undefined, want: ['keep', 'Unknown'] },
@@ -69,7 +69,7 @@ describe('hostagent/instance/judge-stray', () => {
   }
 });
 
-describe('hostagent/instance/judge-disk', () => {
+describe('hostagent/instance/disk/evaluate-disk', () => {
   const record = (isMade: boolean): FoundRecord => ({
     uid: 'u1',
     object: buildInstance('u1'),

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { findDefaultFreezeLimitMs } from '../../../../src/hostagent/instance/backend/freeze-limit.ts';
 import { buildInstance, buildVolume } from '../../../support/build-objects.ts';
 
-describe('hostagent/instance/freeze-limit', () => {
+describe('hostagent/instance/backend/freeze-limit', () => {
   for (const [what, copied, minutes] of [
     ['a container', buildInstance('a'), 0.5],
     ['a volume of files', buildVolume('a'), 0.5],

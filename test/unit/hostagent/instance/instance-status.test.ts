@@ -47,7 +47,7 @@ function facts(more: Partial<InstanceFacts>): InstanceFacts {
   return { wantsRunning: true, prepared, observed: undefined, addresses: [], nics: [nic], ...more };
 }
 
-describe('hostagent/instance/instance-status', () => {
+describe('hostagent/instance/status/instance-status', () => {
   it('reports hung firmware, and not the missing address that follows from it', () => {
     const observed = { ...observe('Running'), runsWith, isFirmwareHung: true } as const;
     const unready = { reason: 'FirmwareHung', message: '' };
@@ -230,7 +230,7 @@ describe('hostagent/instance/instance-status', () => {
   });
 });
 
-describe('hostagent/instance/instance-status addressRecheckMs', () => {
+describe('hostagent/instance/status/instance-status addressRecheckMs', () => {
   const startedAtMs = Date.parse('2026-01-01T00:00:00Z');
   const cases = [
     { name: 'soon after the start', afterMs: 1_000, addresses: [], want: 300 },

@@ -8,7 +8,7 @@ import { concernsNetworks, listNetworkHosts } from '../../../../src/hostagent/in
 import { isWithdrawn } from '../../../../src/hostagent/instance/spec/removed-nics.ts';
 import { buildCondition, buildInstance, buildNetwork } from '../../../support/build-objects.ts';
 
-describe('hostagent/instance/network-ports concernsNetworks', () => {
+describe('hostagent/instance/spec/network-ports concernsNetworks', () => {
   const before = buildInstance('web');
   const having = (spec: Partial<Instance['spec']>): Instance => ({
     ...before,
@@ -31,7 +31,7 @@ describe('hostagent/instance/network-ports concernsNetworks', () => {
   }
 });
 
-describe('hostagent/instance/network-ports of an instance that names a missing profile', () => {
+describe('hostagent/instance/spec/network-ports of an instance that names a missing profile', () => {
   const id = deviceId('u1', 'eth0');
   const on = (network?: string): Instance =>
     buildInstance('web', {

@@ -3,7 +3,7 @@ import type { Instance } from '../../../../src/api/generated/instance.ts';
 import { OwnReports } from '../../../../src/hostagent/instance/status/own-reports.ts';
 import { buildInstance } from '../../../support/build-objects.ts';
 
-describe('hostagent/instance/own-reports', () => {
+describe('hostagent/instance/status/own-reports', () => {
   const key = 'default/web';
   const sent = buildInstance('web', { resourceVersion: '1', status: { state: 'Stopped', pid: undefined } });
   const back = buildInstance('web', { resourceVersion: '2', status: { state: 'Stopped' } });

@@ -3,7 +3,7 @@ import type { InstanceResources } from '../../../../src/api/generated/instance.t
 import type { InstanceLimits } from '../../../../src/hostagent/instance/driver.ts';
 import { readLimits } from '../../../../src/hostagent/instance/spec/read-limits.ts';
 
-describe('hostagent/instance/read-limits', () => {
+describe('hostagent/instance/spec/read-limits', () => {
   const cases: readonly (readonly [InstanceResources, InstanceLimits])[] = [
     [{}, {}],
     [

@@ -6,7 +6,7 @@ import { FakeClock } from '../../../support/fake-clock.ts';
 
 const question = { subject: 'readiness', command: ['check'] };
 
-describe('hostagent/instance/ready-probes', () => {
+describe('hostagent/instance/status/ready-probes', () => {
   /** The command ends with what the test says; `undefined` never does. */
   const open = (answers: (number | undefined)[]) => {
     const clock = new FakeClock();

@@ -9,7 +9,7 @@ function recheck(reasons: Record<string, string>) {
   });
 }
 
-describe('hostagent/recheck-cut-off', () => {
+describe('hostagent/instance/recheck-cut-off', () => {
   it('rechecks a cut-off instance that became Stalled just before its restart was due', () => {
     assert.equal(recheck({ Serving: 'CutOff', Prepared: 'Prepared', Stalled: 'AddressChanged' }), 10_000);
   });

@@ -93,7 +93,7 @@ function instance(spec: Partial<InstanceSpec> = {}): Instance {
   return { ...head, kind: 'Instance', metadata, spec: { image: 'busybox', ...spec } };
 }
 
-describe('hostagent/instance/resolve-instance', () => {
+describe('hostagent/instance/spec/resolve-instance', () => {
   it('mounts a volume with the right ID mapping, and waits for one that does not exist yet', () => {
     const withVolume = (name: string) =>
       resolveInstance(

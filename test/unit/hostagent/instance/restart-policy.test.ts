@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { createRestartPolicy } from '../../../../src/hostagent/instance/start/restart-policy.ts';
 
-describe('hostagent/instance/restart-policy', () => {
+describe('hostagent/instance/start/restart-policy', () => {
   it('backs off with each early exit, up to five minutes', () => {
     const restarts = createRestartPolicy();
     const delays = Array.from({ length: 11 }, (_, index) => {

@@ -17,7 +17,7 @@ const spec: RuntimeSpec = {
 const narrow = [{ type: 'nic', id: 'mv0123456789ab', ...nic, mtu: 1_400 }] as const;
 const nothing = { hasOtherLimits: false, unplugged: [], plugged: [], atNextStart: [] };
 
-describe('hostagent/instance/spec-changes', () => {
+describe('hostagent/instance/spec/spec-changes', () => {
   const cases: readonly {
     readonly name: string;
     readonly wanted: Partial<RuntimeSpec>;

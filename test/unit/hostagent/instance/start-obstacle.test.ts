@@ -6,7 +6,7 @@ import type { ClusterApi } from '../../../../src/runtime/cluster-api.ts';
 import { buildInstance } from '../../../support/build-objects.ts';
 import { FakeClock } from '../../../support/fake-clock.ts';
 
-describe('hostagent/instance/start-obstacle: what the API says of the namespace', () => {
+describe('hostagent/instance/start/start-obstacle: what the API says of the namespace', () => {
   const stored = { ...buildInstance('web'), status: { member: 'a' } };
   const findHeirObstacle = () => Promise.resolve(undefined);
   const find = (namespace: () => Promise<object>) => {

@@ -27,7 +27,7 @@ function record(ages: readonly (number | undefined)[]): UsageHistory {
   return history;
 }
 
-describe('hostagent/instance/usage-history', () => {
+describe('hostagent/instance/usage/usage-history', () => {
   it('tells rates, also across a restart, and leaves out when it was stopped', () => {
     const samples = record([7, 8, 1, undefined, 1]).ofInstance('web');
     assert.deepEqual(

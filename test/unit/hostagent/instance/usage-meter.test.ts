@@ -11,7 +11,7 @@ const runsWith = {
   devices: [] as RuntimeSpec['devices'],
 } as RuntimeSpec; // all that is read of it
 
-describe('hostagent/instance/usage-meter', () => {
+describe('hostagent/instance/usage/usage-meter', () => {
   /** One instance that takes half a CPU since the clock stood at 0, one that is off, and one that cannot be read. */
   const open = () => {
     const clock = new FakeClock(0);

@@ -4,7 +4,7 @@ import { flushStep } from '../../../../src/hostagent/storage/content/flush-step.
 import type { PoolRef, StorageStep } from '../../../../src/hostagent/storage/driver.ts';
 import type { PoolFiles } from '../../../../src/hostagent/storage/pool-files.ts';
 
-describe('hostagent/flush-step', () => {
+describe('hostagent/storage/content/flush-step', () => {
   it("flushes a new volume's name although the step was cancelled after the rename", async () => {
     const aborted: boolean[] = [];
     const run: PoolFiles['run'] = (_program, _args, signal) => {

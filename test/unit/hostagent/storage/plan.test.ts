@@ -38,7 +38,7 @@ describe('hostagent/storage/plan: a pool that was made', () => {
   }
 });
 
-describe('hostagent/storage/unpack-image', () => {
+describe('hostagent/storage/content/unpack-image', () => {
   it('unpacks as the containers’ root, from a file that it could not open itself', () => {
     const command = buildUnpackCommand(image, '/pool/.new-web', { base: 1_000_000, count: 65_536 });
     assert.match(command.args.join(' '), /muster-disk as 1000000 65536 bash -c .* tar --extract /s);

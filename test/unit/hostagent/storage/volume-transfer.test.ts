@@ -9,7 +9,7 @@ import {
 import { parseCall, readOffer } from '../../../../src/hostagent/transfer/volume-transfer.ts';
 import { neverAborted } from '../../../support/build-objects.ts';
 
-describe('hostagent/storage/transfer', () => {
+describe('hostagent/transfer/volume-transfer', () => {
   for (const name of ['../other', 'a/b', 'a@b', '.streams', '-rf', '', '*', 'a\n', 7]) {
     it(`refuses ${JSON.stringify(name)} as a name, from either side`, async () => {
       for (const field of ['snapshot', 'tag', 'parent']) {

@@ -54,7 +54,7 @@ async function refusalOf(doing: Promise<unknown>): Promise<string> {
   }
 }
 
-describe('daemon/authority/change-exchange', () => {
+describe('membership/authority/change-rotation', () => {
   it('creates a new CA with the same name and a new key, and retires the former in 30 days', async () => {
     const { deps, clock, authority } = await buildWorld();
     const { step, endsAt, newCert, formerCert, keys } = await beginRotation(deps, undefined, signal);

@@ -12,7 +12,7 @@ async function found(keyPem = createPrivateKeyPem()): Promise<KeyedCertificate> 
   return { keyPem, certPem: await createAuthority('c1', keyPem, nowMs) };
 }
 
-describe('daemon/authority: a member in an exchange', () => {
+describe('api/cluster/authority: a member in an exchange', () => {
   let former: KeyedCertificate;
   let next: KeyedCertificate;
   let open: (step: RotationStep) => OpenRotation;

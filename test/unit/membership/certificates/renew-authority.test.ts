@@ -25,7 +25,7 @@ async function published(clusterApi: MemoryClusterApi): Promise<string | undefin
   return (await clusterApi.get(configMaps, authorityPlace))?.data?.['ca.crt'];
 }
 
-describe('daemon/certificates/renew-authority', () => {
+describe('membership/certificates/renew-authority', () => {
   let first: KeyedCertificate;
 
   before(async () => {

@@ -48,7 +48,7 @@ function trusting(authority: KeyedCertificate, ...others: readonly KeyedCertific
   return { ...authority, trusted: [authority, ...others].map(({ certPem }) => certPem) };
 }
 
-describe('daemon/certificates/renew-users', () => {
+describe('membership/certificates/renew-users', () => {
   it('signs a certificate again in its last 90 days, and after its end, for the same key, name and groups', async () => {
     const authority = await found();
     for (const years of [9.9, 11]) {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { isWildcard, parseAddress } from '../../../../src/membership/client/address.ts';
 
-describe('daemon/address', () => {
+describe('membership/client/address', () => {
   const cases = [
     { text: '192.0.2.1:8443', want: { host: '192.0.2.1', port: 8443 } },
     { text: 'n1.example.org:443', want: { host: 'n1.example.org', port: 443 } },

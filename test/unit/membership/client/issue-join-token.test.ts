@@ -14,7 +14,7 @@ import {
   parseJoinTokenSecret,
 } from '../../../../src/membership/client/join-token-secret.ts';
 
-describe('runtime/issue-join-token', () => {
+describe('membership/client/issue-join-token', () => {
   it('waits for the first member, whose address the token needs', async () => {
     const clusterApi = new MemoryClusterApi();
     const clock = new FakeClock(Date.now());

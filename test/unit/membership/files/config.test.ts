@@ -6,7 +6,7 @@ const member = { clusterId: 'c', id: '1', name: 'n1', address: '192.0.2.1:8443' 
 const parse = (timing: unknown): unknown =>
   parseConfig(JSON.stringify({ ...member, timing }), 'config.json').timing;
 
-describe('daemon/config', () => {
+describe('membership/files/config', () => {
   it('leaves the timing to the defaults when there is none', () => {
     assert.deepEqual(parseConfig(JSON.stringify(member), 'config.json'), member);
   });

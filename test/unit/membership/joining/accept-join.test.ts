@@ -88,7 +88,7 @@ async function refusalOf(joining: Promise<unknown>): Promise<string> {
   return 'accepted';
 }
 
-describe('daemon/join/accept-join', () => {
+describe('membership/joining/accept-join', () => {
   it('takes a host in: peer, Member object, certificate, and the keys of the cluster', async () => {
     const { deps, clusterApi, request } = await buildWorld();
     const answer = await join(deps, request);

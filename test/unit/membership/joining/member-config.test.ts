@@ -21,7 +21,7 @@ function entry(differences: Partial<MemberConfigEntry> = {}): MemberConfigEntry 
   return { entity: 'storage-pool', name: 'local', key: 'source', value: '/srv/b', ...differences };
 }
 
-describe('daemon/join/member-config', () => {
+describe('membership/joining/member-config', () => {
   it('asks for what the answering member has set, sorted', () => {
     assert.deepEqual(listQuestions(targets, 'n1'), [
       {

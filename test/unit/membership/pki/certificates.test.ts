@@ -23,7 +23,7 @@ async function buildAuthority() {
   return { keyPem, certPem: await createAuthority('c1', keyPem, nowMs) };
 }
 
-describe('daemon/pki/certificates', () => {
+describe('membership/pki/certificates', () => {
   it('creates a self-signed CA that is valid for ten years', async () => {
     const authority = new X509Certificate((await buildAuthority()).certPem);
     assert.equal(authority.ca, true);

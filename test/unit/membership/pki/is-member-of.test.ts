@@ -3,7 +3,7 @@ import { X509Certificate } from 'node:crypto';
 import { isMemberOf } from '../../../../src/membership/pki/is-member-of.ts';
 import { createTestPki } from '../../../support/certificates.ts';
 
-describe('daemon/pki/is-member-of', () => {
+describe('membership/pki/is-member-of', () => {
   it('recognizes a member by a currently trusted CA', async () => {
     const former = await createTestPki();
     const next = await createTestPki();

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { createAttemptLimit } from '../../../../src/membership/trust/attempt-limit.ts';
 
-describe('daemon/trust: limit of attempts', () => {
+describe('membership/trust/attempt-limit: limit of attempts', () => {
   const clock = { nowMs: 0, monotonicMs: () => clock.nowMs };
 
   it('allows an address three failures, and then backs off', () => {

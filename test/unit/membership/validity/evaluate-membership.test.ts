@@ -19,7 +19,7 @@ const peer = (id: string, publicKeySha256: string) => ({
   failureDomain: 0,
 });
 
-describe('daemon/standing/judge-standing', () => {
+describe('membership/validity/evaluate-membership', () => {
   const cases: readonly {
     name: string;
     peers: readonly string[];

@@ -33,7 +33,7 @@ const ports = [
   buildPort('shop', 'hidden', { ipv4Address: '10.9.0.4' }, 'other'),
 ];
 
-describe('api/zone-records', () => {
+describe('api/network/zone-records', () => {
   const cases: readonly (readonly [string, NetworkZone, readonly string[]])[] = [
     [
       'the instances of its networks',

@@ -6,7 +6,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { HostError, isHostError } from '../../../../../src/hostagent/exec/host-error.ts';
 import { createPortGuard } from '../../../../../src/hostagent/network/port-guard.ts';
 
-describe('hostagent/network/bridge/port-guard', () => {
+describe('hostagent/network/port-guard', () => {
   it('reports missing kernel support for the rules, and starts no instance without them', async () => {
     const refusing = new HostError('CommandFailed', 'running nft failed: No such file or directory');
     const guard = createPortGuard({ run: () => Promise.reject(refusing) }, '/nowhere');

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { cannotMoveReason } from '../../../src/api/placement/move.ts';
 import { isProblem } from '../../../src/api/status-summary.ts';
 
-describe('api/standing: moves', () => {
+describe('api/status-summary: moves', () => {
   const ready = { type: 'Ready', status: 'True' };
   const move = { to: 'n2', phase: 'Copying' };
   const lastMove = { to: 'n2', result: 'Failed', generation: 2 };
@@ -31,7 +31,7 @@ describe('api/standing: moves', () => {
     });
 });
 
-describe('api/standing: an instance that is not ready', () => {
+describe('api/status-summary: an instance that is not ready', () => {
   for (const [reason, seconds, want] of [
     ['DependencyNotReady', 5, false],
     ['DependencyNotReady', 30, true],

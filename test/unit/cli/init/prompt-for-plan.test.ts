@@ -81,7 +81,7 @@ async function ask(
   return { preseed, problems, told };
 }
 
-describe('cli/init/interview', () => {
+describe('cli/init/prompt-for-plan', () => {
   it('founds a cluster when every default is taken', async () => {
     const { preseed, problems } = await ask({});
     assert.deepEqual(problems, []);
