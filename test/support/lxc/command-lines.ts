@@ -5,6 +5,7 @@
 export interface Section {
   readonly name: string;
   readonly isQuick?: true;
+  readonly isLxdOnly?: true;
   readonly lines: readonly string[];
 }
 

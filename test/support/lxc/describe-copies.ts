@@ -28,8 +28,10 @@ describe() (
 const fill = `
 mkdir data; cd data
 echo one >file; head -c 3M /dev/urandom >big; truncate -s 20M sparse; ln -s /nowhere link; mkfifo pipe; cp file tool
-chown 33:44 file; chmod 2750 big; setfattr -n user.note -v kept file; setfacl -m u:55:r,g:66:w file; setfacl -d -m u:77:rx .
+chown 33:44 file; chmod 2750 big; setfattr -n user.note -v kept file
 setcap cap_net_raw+ep tool`;
+// Debian's Incus filters ACLs out of every copy by rsync.
+const addAcls = { incus: ':', lxd: 'setfacl -m u:55:r,g:66:w file; setfacl -d -m u:77:rx .' };
 
 /** Runs the client and the server of that kind. */
 export function describeCopies(kind: OldKind, subnet: number): void {
@@ -79,7 +81,7 @@ export function describeCopies(kind: OldKind, subnet: number): void {
       lxc storage create old:pool dir; lxc profile device add old:default root disk path=/ pool=pool
       lxc image import -q box.tar.xz old: --alias box
       lxc init -q old:box old:web -c user.stage=first -c limits.memory=128MiB
-      (cd "$(root web)"; mkdir -p dev; mknod dev/old-null c 1 3; ${fill})
+      (cd "$(root web)"; mkdir -p dev; mknod dev/old-null c 1 3; ${fill}; ${addAcls[kind]})
       # LXD's rsync skips a file of the same size that has changed within the same second.
       lxc snapshot old:web First_1; sleep 1; lxc config set old:web user.stage=second; echo two >"$(root web)/data/file"`);
     });
@@ -183,7 +185,8 @@ export function describeCopies(kind: OldKind, subnet: number): void {
       const shown = await run(
         'cd "$(root plain)/data"; getfacl -n file; getcap -n tool; stat -c %u:%g "$(root older)/data/file"',
       );
-      assert.match(shown, /owner: 33\n# group: 44\n[^]*user:55:r--[^]*tool cap_net_raw=ep\n33:44$/);
+      assert.match(shown, /owner: 33\n# group: 44\n[^]*tool cap_net_raw=ep\n33:44$/);
+      if (kind === 'lxd') assert.match(shown, /user:55:r--/);
     });
 
     it('restores a container that has no image from the trash', async () => {

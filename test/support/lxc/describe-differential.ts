@@ -14,10 +14,10 @@ import { typeSections } from './type-lines.ts';
 
 /** What LXD answers to the quick sections, for the test that has no LXD. `MUSTER_TEST_RECORD=1` writes it. */
 const recordFile = 'test/fixtures/lxc-answers.json';
-const allSections = [...sections, ...typeSections];
 
 /** Runs the client of that kind against its own server and against Muster. */
 export function describeDifferential(kind: OldKind, subnet: number): void {
+  const allSections = [...sections, ...typeSections].filter(({ isLxdOnly }) => kind === 'lxd' || !isLxdOnly);
   describe(`long: the client of ${kind} against its server and against Muster`, function () {
     this.timeout(600_000);
     const held: { old?: OldDaemon; sides?: readonly [lxd: Side, muster: Side] } = {};
@@ -41,7 +41,7 @@ export function describeDifferential(kind: OldKind, subnet: number): void {
       await buildBusyboxImage(image, 1);
       const programs = await provideClient(kind, directory);
       const wires =
-        'for lan in lan1 lan2; do ip link add name $lan-wire up type veth peer name $lan-end; ip link set $lan-end up; done';
+        'for lan in lan1 lan2; do ip link add name wire-$lan up type veth peer name end-$lan; ip link set end-$lan up; done';
       await cluster().onHost(member, ['sh', '-ec', wires]);
       await cluster().kubectl([
         'patch',

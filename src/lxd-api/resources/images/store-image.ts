@@ -38,7 +38,7 @@ export async function storeImage(
 export function isOfLxdServer(source: Body): boolean {
   return (
     source.text('server') !== undefined &&
-    (source.text('protocol') ?? 'lxd') === 'lxd' &&
+    ['incus', 'lxd'].includes(source.text('protocol') ?? 'lxd') &&
     source.text('mode') !== 'push'
   );
 }
