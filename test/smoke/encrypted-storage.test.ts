@@ -97,4 +97,10 @@ describe('smoke: a data directory and a pool on fscrypt', function () {
     for (const name of ['secret', 'later']) await untilPool(name, /^Created: Encrypted$/);
     assert.match(await run('ls -R mount/pools/secret'), /rows/);
   });
+
+  it('does not delete a pool while it is locked', async () => {
+    await lock('pools');
+    await cluster().kubectl(['delete', 'storagepool', 'later', '--wait=false']);
+    await untilPool('later', /^Deleting: .*is locked/);
+  });
 });

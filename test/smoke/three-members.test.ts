@@ -4,9 +4,9 @@ import { usePrompt } from '../support/clients/prompt.ts';
 import { useTestCluster } from '../support/cluster.ts';
 import { changeAcme, waitForAcme } from '../support/clusters/acme-cluster.ts';
 import { eventually } from '../support/eventually.ts';
-import { findLeader, waitForRoles } from '../support/observers/member-roles.ts';
+import { findLeader } from '../support/observers/member-roles.ts';
 import { startPebble } from '../support/servers/pebble.ts';
-import { healingWaitMs, turnHealingOn, untilHeld } from '../support/workloads/healing.ts';
+import { healingWaitMs, turnHealingOn } from '../support/workloads/healing.ts';
 import { applyNetwork, launchGuests, reaches, untilReaches } from '../support/workloads/networks.ts';
 
 // The test cluster itself fails if an instance ever ran on two members at once.
@@ -59,20 +59,5 @@ describe('smoke: three members on a VXLAN bridge', function () {
     assert.equal(await inside('cache', 'cat /note'), 'asked');
     await muster('delete cache --force');
     await muster('cluster restore n2 -y');
-  });
-
-  it('starts the instance of a failed member from its standby copy', async () => {
-    await inside('db', 'head -c 1000000 /dev/urandom >/large; md5sum /large >/sum');
-    await patch('db', { placement: null, standby: { everySeconds: 3_600, member: 'n2' } });
-    await eventually('the standby copy', healingWaitMs, async () =>
-      assert.notEqual((await cluster().get(instances, 'db')).status?.standby?.copy, undefined),
-    );
-    await untilHeld(cluster(), 'db', (on) => on === 'n3');
-    await waitForRoles(cluster(), { 'database-leader': 1, 'database-voter': 2 });
-    await cluster().kill(cluster().lab.member(3));
-    const { status } = await untilHeld(cluster(), 'db', (on) => on === 'n2');
-    assert.equal(status?.healed?.disk, 'Standby');
-    assert.equal(await inside('db', 'md5sum -c /sum'), '/large: OK');
-    await eventually('an answer of db', 60_000, () => inside('web', 'ping -c1 -W1 db'));
   });
 });

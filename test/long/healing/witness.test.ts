@@ -73,7 +73,10 @@ describe('long: PostgreSQL on two hosts, with a witness that is 50 ms away and h
       assert.deepEqual([action, to, Date.parse(copiedAt) > markedMs], ['Heal', `n${other}`, true]);
     });
     await killHost(member(lost));
-    await untilHeld(cluster(), 'db', (on) => on === `n${other}`, other);
+    await eventually('the healing', 300_000, async () => {
+      const { status } = await cluster().get(instances, 'db', { member: other });
+      assert.deepEqual([status?.member, status?.state], [`n${other}`, 'Running']);
+    });
     await database.resume(execIn(cluster(), 'db', `n${other}`), expected);
     await restart(lost);
   }
@@ -124,6 +127,7 @@ describe('long: PostgreSQL on two hosts, with a witness that is 50 ms away and h
   it('serves again after the loss of the second host, with all that was predicted', () => loseHost(2, 1));
 
   it('is not disturbed by the loss of the witness', async () => {
+    await untilHeld(cluster(), 'db', () => true);
     await killHost(member(3));
     await assertUndisturbed();
     await restart(3);

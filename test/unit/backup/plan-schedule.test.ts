@@ -39,6 +39,12 @@ describe('backup: a schedule', () => {
       assert.equal(planned.nextRunAt, 'suspend' in spec ? undefined : at(6, '03:00'));
     });
 
+  it('stops reporting a lock when its destination changes', () => {
+    const status = { lockedUntil: at(9), versionList: { to: '/b' } };
+    const dates = ['/b', '/c'].map((to) => planSchedule(build({ to }, status), 'new', nowMs).lockedUntil);
+    assert.deepEqual(dates, [at(9), undefined]);
+  });
+
   it('names the backup that it was restored from as its last, and not the run before', () => {
     const lastRun = { ...interrupted, id: 'before', state: 'Failed' } as const;
     const stored = build({}, { running, lastRun, lastComplete });
