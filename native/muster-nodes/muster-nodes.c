@@ -3,8 +3,12 @@
  *
  * Many images have device nodes in /dev, which a user namespace cannot create and a container never sees. A receiving rsync
  * cannot skip a file without failing the sender, so it gets a whiteout, which anybody may create. Its caller deletes those.
+ *
+ * While a container runs, Incus gives the directory above its rootfs to an ID of the host, which the user namespace cannot
+ * express. That directory is not part of the disk, so its owner is left as it is.
  */
 #define _GNU_SOURCE
+#include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
 #include <stdbool.h>
@@ -36,4 +40,27 @@ int mknodat(int directory, const char *path, mode_t mode, dev_t device)
 int mknod(const char *path, mode_t mode, dev_t device)
 {
 	return mknodat(AT_FDCWD, path, mode, device);
+}
+
+int fchownat(int directory, const char *path, uid_t user, gid_t group, int flags)
+{
+	struct stat target, top;
+	int result = syscall(SYS_fchownat, directory, path, user, group, flags);
+	if (result == 0 || errno != EINVAL)
+		return result;
+	if (fstatat(directory, path, &target, flags) == 0 && stat("/volume", &top) == 0 && target.st_dev == top.st_dev &&
+	    target.st_ino == top.st_ino)
+		return 0;
+	errno = EINVAL;
+	return -1;
+}
+
+int lchown(const char *path, uid_t user, gid_t group)
+{
+	return fchownat(AT_FDCWD, path, user, group, AT_SYMLINK_NOFOLLOW);
+}
+
+int fchown(int descriptor, uid_t user, gid_t group)
+{
+	return fchownat(descriptor, "", user, group, AT_EMPTY_PATH);
 }
