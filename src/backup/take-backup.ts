@@ -243,12 +243,12 @@ function explainAbsence(
   atStart: readonly Subject[],
 ): string | undefined {
   const known = new Set(atStart.map(({ uid }) => uid));
-  const heir = instances.find(
+  const successor = instances.find(
     ({ metadata, status }) =>
       metadata.namespace === namespace && status?.renamedFrom !== undefined && !known.has(metadata.uid ?? ''),
   );
   return (
-    heir &&
-    `it may have been renamed to ${heir.metadata.name} during the backup; the next backup will include it`
+    successor &&
+    `it may have been renamed to ${successor.metadata.name} during the backup; the next backup will include it`
   );
 }

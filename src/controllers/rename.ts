@@ -23,8 +23,12 @@ export function createRenameController(
   tools: ControllerTools,
 ): Controller {
   const { events } = tools;
-  async function advance(former: Instance, heir: Instance | undefined, signal: AbortSignal): Promise<void> {
-    const step = planRename(former, heir);
+  async function advance(
+    former: Instance,
+    successor: Instance | undefined,
+    signal: AbortSignal,
+  ): Promise<void> {
+    const step = planRename(former, successor);
     if (step === undefined) return;
     // A rejected write is recorded as an Event, because a user has to resolve it and will not read the leader's log.
     const reportRefusal = (error: unknown): never => {
@@ -32,14 +36,14 @@ export function createRenameController(
         events.record(former, 'Warning', 'RenameBlocked', error.message);
       throw error;
     };
-    if (step === 'finish' && heir !== undefined) {
-      await finish({ clusterApi, events }, former, heir, signal).catch(reportRefusal);
-      events.record(heir, 'Normal', 'Renamed', `has taken over the disk of ${former.metadata.name}`);
+    if (step === 'finish' && successor !== undefined) {
+      await finish({ clusterApi, events }, former, successor, signal).catch(reportRefusal);
+      events.record(successor, 'Normal', 'Renamed', `has taken over the disk of ${former.metadata.name}`);
       return;
     }
     const renamedTo =
-      step === 'promise' && heir !== undefined
-        ? { name: heir.metadata.name, uid: heir.metadata.uid ?? '' }
+      step === 'promise' && successor !== undefined
+        ? { name: successor.metadata.name, uid: successor.metadata.uid ?? '' }
         : undefined;
     const draft = { ...former, status: { ...former.status, renamedTo } };
     const change = { resource, stored: former, draft };
@@ -81,27 +85,33 @@ export function createRenameController(
 async function finish(
   { clusterApi, events }: Pick<ControllerTools, 'events'> & { readonly clusterApi: ClusterApi },
   { metadata }: Instance,
-  { metadata: heir, status: { requestedBy } = {} }: Instance,
+  { metadata: successor, status: { requestedBy } = {} }: Instance,
   signal: AbortSignal,
 ): Promise<void> {
   const { namespace = defaultNamespace, uid = '' } = metadata;
   const list = async (of: string) =>
     (await clusterApi.list(snapshots, { namespace, fieldSelector: `spec.of.name=${of}` }, signal)).items;
-  const passed = await list(heir.name);
+  const passed = await list(successor.name);
   const done = new Set(passed.map(({ spec }) => spec.renamedFrom?.uid));
   const used = new Set(passed.map((one) => one.metadata.name));
   for (const snapshot of await list(metadata.name)) {
-    const renamed = findSource(snapshot)?.uid === uid ? renameSnapshot(snapshot, heir, used) : undefined;
+    const renamed = findSource(snapshot)?.uid === uid ? renameSnapshot(snapshot, successor, used) : undefined;
     if (renamed === undefined || done.has(renamed.spec.renamedFrom?.uid)) continue;
     await clusterApi.create(snapshots, renamed, signal);
     used.add(renamed.metadata.name);
   }
-  const annotations = markIdentity(heir.name, metadata);
-  await clusterApi.mergePatch(resource, heir, { metadata: { uid: heir.uid, annotations } }, {}, signal);
+  const annotations = markIdentity(successor.name, metadata);
+  await clusterApi.mergePatch(
+    resource,
+    successor,
+    { metadata: { uid: successor.uid, annotations } },
+    {},
+    signal,
+  );
   // A reference that would close a cycle is refused. It keeps the former name, and must not block the rename.
   await followRename(
     clusterApi,
-    { from: { kind: resource.kind, namespace, name: metadata.name }, to: heir.name },
+    { from: { kind: resource.kind, namespace, name: metadata.name }, to: successor.name },
     signal,
     {
       onRefused: (object, { message }) =>

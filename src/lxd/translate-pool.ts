@@ -36,11 +36,12 @@ export function translatePool(
   const fileSystem = pool.config?.['cephfs.path']?.replace(/\/.*/s, '');
   const configs = Object.entries(pool.memberConfigs);
   const size = configs.map(([, config]) => config['size']).find(Boolean);
-  const members = configs.flatMap(([member, { source = '' }]) => {
+  const members = configs.flatMap(([member, { source = '', size: ownSize }]) => {
     const directory = driver === 'btrfs' ? findDirectoryBeside(source) : undefined;
-    return directory === undefined
-      ? []
-      : [{ name: nameMember(member), source: `${directory}/muster-${name}` }];
+    if (directory !== undefined) return { name: nameMember(member), source: `${directory}/muster-${name}` };
+    return ownSize && ownSize !== size && driverHas(driver, 'loopFile')
+      ? { name: nameMember(member), size: ownSize }
+      : [];
   });
   return {
     spec: {

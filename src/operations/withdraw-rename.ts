@@ -13,10 +13,10 @@ export async function withdrawRename(
 ): Promise<boolean> {
   const { uid = '' } = metadata;
   const former = await clusterApi.get(instances, { ...metadata, name: spec.renamedFrom ?? '' }, signal);
-  const heir = await clusterApi.get(instances, metadata, signal);
+  const successor = await clusterApi.get(instances, metadata, signal);
   if (
-    heir?.metadata.uid !== uid ||
-    heir.status?.renamedFrom !== undefined ||
+    successor?.metadata.uid !== uid ||
+    successor.status?.renamedFrom !== undefined ||
     former?.status?.renamedTo?.uid === uid
   )
     return false;

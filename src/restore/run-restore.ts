@@ -2,6 +2,7 @@ import { isApiError } from '../api/api-error.ts';
 import { resourceQuotas } from '../api/builtin.ts';
 import { isRestoreFinished, restoreRefusedReason, restoreRejectedReason } from '../api/cluster/backup.ts';
 import { hasFeature } from '../api/cluster/features.ts';
+import { withoutWitnesses } from '../api/cluster/witness.ts';
 import type { BackupRestoreOf } from '../api/generated/backup-restore.ts';
 import {
   backupRestores,
@@ -157,7 +158,7 @@ async function readFacts(job: Job, of: BackupRestoreOf): Promise<ClusterFacts> {
     namespace: job.own.namespace,
     present: (await Promise.all(restoredKinds.map((resource) => listPresent(job, resource)))).flat(),
     instances: await listAll(job.own, instances),
-    members: await listAll(job.own, members),
+    members: withoutWitnesses(await listAll(job.own, members)),
     pools: await listAll(job.own, storagePools),
     featureLevel: (await listAll(job.own, clusters))[0]?.status?.featureLevel ?? 0,
   };

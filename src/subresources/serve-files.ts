@@ -220,7 +220,8 @@ async function requireSameDisk(
   { object, readAgain }: SubresourceRequest,
   { action, path }: FileWork,
 ): Promise<void> {
-  const [before, now] = [object, await readAgain()] as unknown as [Instance, Instance]; // both are stored Instances
+  const before = object as unknown as Instance; // both are stored Instances
+  const now = (await readAgain()) as unknown as Instance; // both are stored Instances
   if (!isHeldForHandover(now) && now.status?.epoch === before.status?.epoch) return;
   throw apiError(
     'Conflict',

@@ -1,10 +1,12 @@
 import assert from 'node:assert/strict';
 import { globSync } from 'node:fs';
+import { runCommand } from '../../scripts/lab/run-command.ts';
 import { isTrue } from '../../src/api/conditions.ts';
 import { clusters, images, members, networks, storagePools } from '../../src/api/generated/resources.ts';
 import { runMuster, tryMuster } from '../support/clients/run-muster.ts';
 import { clusterTimeoutMs, useTestCluster } from '../support/cluster.ts';
 import { eventually } from '../support/eventually.ts';
+import { lxdPrograms } from '../support/old-hosts/old-programs.ts';
 import { applyImage } from '../support/workloads/instances.ts';
 import { applyNetwork, launchGuests, untilReaches, type Guest } from '../support/workloads/networks.ts';
 
@@ -73,6 +75,16 @@ describe('smoke: two unlike hosts, and a leader that becomes their witness', fun
     for (const line of ['launch busybox third', 'move web', 'volume create fast data'])
       assert.match(await refusalOf(`${line} --target n1`), /n1 is a witness/);
     assert.match(await muster('explain loss n1'), /the witness\) fails, the quorum holds.\n.*running: 2/);
+  });
+
+  it('does not wait for the witness when lxc defines a pool member by member', async () => {
+    const { directory, lab } = cluster();
+    const env = { HOME: directory, LXD_DIR: `${lab.member(2).dataDirectory}/lxd` };
+    const lxc = (line: string) => runCommand(`${lxdPrograms}/lxc`, line.split(' '), { env });
+    for (const rest of [' size=256MiB --target n2', ' size=300MiB --target n3', ''])
+      await lxc(`storage create own btrfs${rest}`);
+    assert.equal(await lxc('storage get own size --target n3'), '300MiB\n');
+    await lxc('storage delete own');
   });
 
   it('creates everything again without the role', async () => {

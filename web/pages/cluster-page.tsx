@@ -1,4 +1,5 @@
 import { events } from '../../src/api/builtin.ts';
+import { withoutWitnesses } from '../../src/api/cluster/witness.ts';
 import type { Instance } from '../../src/api/generated/instance.ts';
 import type { Member } from '../../src/api/generated/member.ts';
 import { instances, members, storagePools } from '../../src/api/generated/resources.ts';
@@ -148,7 +149,7 @@ export function ProblemsPage() {
 }
 
 function Capacity({ all }: { readonly all: readonly Member[] }) {
-  const measured = all.filter((member) => usageOf(member) !== undefined);
+  const measured = withoutWitnesses(all).filter((member) => usageOf(member) !== undefined);
   const sumOf = (read: (member: Member) => number | undefined): number =>
     measured.reduce((sum, one) => sum + (read(one) ?? 0), 0);
   const cpus = sumOf((one) => allocatableOf(one).cpus);

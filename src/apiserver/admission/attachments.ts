@@ -16,7 +16,8 @@ export const admitAttachments: AdmissionRule = (
   { store },
 ) => {
   if (kind.prefix !== prefix || operation !== 'update' || subresource !== undefined) return undefined;
-  const [before, after] = [stored, object] as unknown as [Instance, Instance]; // validated before admission
+  const before = stored as unknown as Instance; // validated before admission
+  const after = object as unknown as Instance; // validated before admission
   const { member, move } = before.status ?? {};
   // Allow a write that changes the placement, because it may be meant to bring the instance to the volume.
   const isSettled = move === undefined && isDeepStrictEqual(before.spec.placement, after.spec.placement);

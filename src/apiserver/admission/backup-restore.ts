@@ -15,7 +15,8 @@ const prefix = storagePrefix(musterGroup, backupRestores.plural);
 export const admitBackupRestore: AdmissionRule = (request, { authorizer }) => {
   const { kind, place, operation, user, subresource } = request;
   if (kind.prefix !== prefix) return undefined;
-  const [before, after] = [request.stored, request.object] as unknown as (BackupRestore | undefined)[]; // validated before admission
+  const before = request.stored as BackupRestore | undefined; // validated before admission
+  const after = request.object as BackupRestore | undefined; // validated before admission
   // `status.requester` is immutable, because permission to write the status would otherwise allow acting as any user.
   if (subresource !== undefined && !isDeepStrictEqual(before?.status?.requester, after?.status?.requester))
     throw forbiddenWrite(kind, place.name, 'status.requester cannot be changed');

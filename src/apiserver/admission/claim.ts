@@ -18,7 +18,8 @@ import { viewStore, type StoreView } from './store-view.ts';
 /** Refuses a request that cannot wait for the instance's claim, and keeps `status.claim` current in the same write. */
 export const admitClaim: AdmissionRule = ({ kind, place, object, stored, user }, { clock, store }) => {
   if (kind.prefix !== instancePrefix || object === undefined || stored === undefined) return undefined;
-  const [before, after] = [stored, object] as unknown as [Instance, Instance]; // validated before admission
+  const before = stored as unknown as Instance; // validated before admission
+  const after = object as unknown as Instance; // validated before admission
   if (before.metadata.deletionTimestamp !== undefined) return undefined;
   const held = findClaim(before);
   const field = held && findRefusedField(before, after, held);

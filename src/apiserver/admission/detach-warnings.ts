@@ -15,7 +15,8 @@ export function warnOfDetaching(store: StoreReader, { stored, object }: PendingW
     ({ apiVersion, kind }) => object['apiVersion'] === apiVersion && object['kind'] === kind,
   );
   if (!isUser || stored === undefined) return [];
-  const [before, after] = [stored, object] as unknown as [Instance, Instance]; // validated, and a Profile has the same devices
+  const before = stored as unknown as Instance; // validated, and a Profile has the same devices
+  const after = object as unknown as Instance; // validated, and a Profile has the same devices
   const { namespace, deletionTimestamp } = after.metadata;
   const isDeletion = deletionTimestamp !== before.metadata.deletionTimestamp;
   if (!isDeletion && isDeepStrictEqual(before.spec, after.spec)) return [];

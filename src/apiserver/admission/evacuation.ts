@@ -12,7 +12,8 @@ const memberPrefix = storagePrefix(musterGroup, members.plural);
 /** An evacuated member is about to be powered off, so reject the evacuation if the database needs its vote. */
 export const admitEvacuation: AdmissionRule = ({ kind, place, object, stored }, { store }) => {
   if (kind.prefix !== memberPrefix || object === undefined || stored === undefined) return undefined;
-  const [{ spec: before }, { spec }] = [stored, object] as unknown as [Member, Member]; // validated before admission
+  const { spec: before } = stored as unknown as Member; // validated before admission
+  const { spec } = object as unknown as Member; // validated before admission
   if (before.evacuated === true || spec.evacuated !== true || spec.evacuation?.ignoreQuorum === true)
     return undefined;
   const { entries } = store.range(memberPrefix);

@@ -18,7 +18,8 @@ import { viewStore } from './store-view.ts';
 export const admitIdentity: AdmissionRule = ({ kind, place, user, object, stored }, deps) => {
   const { group, plural } = kind.served;
   if (group !== 'muster.dev' || plural !== 'identities' || object === undefined) return undefined;
-  const [identity, old] = [object, stored] as unknown as [Identity, Identity?]; // the schema has checked them
+  const identity = object as unknown as Identity; // the schema has checked them
+  const old = stored as Identity | undefined; // the schema has checked them
   const known = listFingerprints(old);
   const fresh = listFingerprints(identity).filter((one) => !known.includes(one));
   const { trustToken } = identity.spec;

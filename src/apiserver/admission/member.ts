@@ -26,7 +26,8 @@ export const admitMemberChange: AdmissionRule = (
   { authorizer, store },
 ) => {
   if (kind.prefix !== memberPrefix || object === undefined) return undefined;
-  const [before, after] = [stored, object] as unknown as [Member | undefined, Member]; // validated before admission
+  const before = stored as Member | undefined; // validated before admission
+  const after = object as unknown as Member; // validated before admission
   if (after.spec.update !== undefined && after.spec.update !== before?.spec.update) {
     const upgrading = { verb: 'patch', group: musterGroup, resource: clusters.plural, name: clusterName };
     checkRight(authorizer, user, upgrading);

@@ -45,7 +45,8 @@ export const admitOperation: AdmissionRule = (request, deps) => {
   if (served.group !== musterGroup || served.plural !== operations.plural) return undefined;
   checkRequester(request);
   if (subresource !== undefined) return undefined;
-  const [before, after] = [request.stored, request.object] as unknown as (Operation | undefined)[]; // validated before admission
+  const before = request.stored as Operation | undefined; // validated before admission
+  const after = request.object as Operation | undefined; // validated before admission
   const spec = (before ?? after)?.spec;
   if (spec !== undefined) checkRights(request, deps, spec);
   // Refuse to delete an Operation whose request is still in the instance's spec, because deleting it would not cancel that.

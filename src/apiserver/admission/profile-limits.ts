@@ -26,9 +26,8 @@ const sourceKinds = ['ConfigMap', 'Secret'] as const;
 export const admitProfileLimits: AdmissionRule = (request, deps) => {
   const { kind, subresource, user } = request;
   if (kind.prefix !== instanceSetPrefix && kind.prefix !== instancePrefix) return undefined;
-  const [stored, object] = [request.stored, request.object] as unknown as (
-    Instance | InstanceSet | undefined
-  )[]; // validated before admission
+  const stored = request.stored as Instance | InstanceSet | undefined; // validated before admission
+  const object = request.object as Instance | InstanceSet | undefined; // validated before admission
   if (object === undefined || subresource !== undefined) return undefined;
   const before = stored === undefined ? [] : listProfiles(stored);
   const after = listProfiles(object);

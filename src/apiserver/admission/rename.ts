@@ -52,21 +52,22 @@ function checkHeir({ kind, object, place, user }: AdmissionRequest, deps: WriteD
  * starts the rename by setting `status.renamedTo`.
  */
 function checkPromise({ kind, object, place, stored }: AdmissionRequest, deps: WriteDeps): void {
-  const [before, after] = [stored, object] as unknown as [Instance, Instance]; // validated before admission
+  const before = stored as unknown as Instance; // validated before admission
+  const after = object as unknown as Instance; // validated before admission
   if (before.status?.renamedTo !== undefined || after.status?.renamedTo === undefined) return;
   const problem = findObstacle(before, deps) ?? findShrinking(before, after.status.renamedTo.name, deps);
   if (problem !== undefined) throw forbiddenWrite(kind, place.name, problem);
 }
 
-function findShrinking({ metadata }: Instance, heir: string, { quotas }: WriteDeps): string | undefined {
+function findShrinking({ metadata }: Instance, successor: string, { quotas }: WriteDeps): string | undefined {
   const { name, namespace = '' } = metadata;
   const quota = quotas
     .of(namespace)
     .find(({ limits }) => limits.some(({ measure }) => measure.kind === 'storage'));
   if (quota === undefined) return undefined;
   const ledger = quotas.usage.computeOf(namespace);
-  return ledger.storageOf(heir) < ledger.storageOf(name)
-    ? `failed quota: ${quota.name}: a disk cannot shrink under requests.storage; give instance ${heir} a root disk as large as that of ${name}`
+  return ledger.storageOf(successor) < ledger.storageOf(name)
+    ? `failed quota: ${quota.name}: a disk cannot shrink under requests.storage; give instance ${successor} a root disk as large as that of ${name}`
     : undefined;
 }
 
@@ -108,16 +109,16 @@ const isRenamed = memoize((entry: StoredEntry) => mentions(entry, '"renamedFrom"
 function checkFormer({ kind, place, stored }: AdmissionRequest, { store }: WriteDeps): void {
   const former = stored as unknown as Instance; // validated when written
   if (former.status?.imageDigest === undefined || former.metadata.deletionTimestamp !== undefined) return;
-  const heir = store
+  const successor = store
     .range(`${instancePrefix}${place.namespace ?? ''}/`)
     .entries.filter((entry) => isRenamed(entry) && mentions(entry, `"renamedFrom":"${place.name}"`))
     .map(decode)
     .find((other) => isRenamedFrom(other, former));
-  if (heir === undefined) return;
+  if (successor === undefined) return;
   throw forbiddenWrite(
     kind,
     place.name,
-    `instance ${heir.metadata.name} is taking over its disk; it is deleted automatically afterwards`,
+    `instance ${successor.metadata.name} is taking over its disk; it is deleted automatically afterwards`,
   );
 }
 

@@ -27,10 +27,8 @@ export const admitSharing: AdmissionRule = (request, deps) => {
   const { kind, object, place, subresource, user } = request;
   if (object === undefined || subresource !== undefined || user.groups.includes(controllersGroup))
     return undefined;
-  const [before, after] = [request.stored, object] as unknown as [
-    KubernetesObject | undefined,
-    KubernetesObject,
-  ]; // validated before admission
+  const before = request.stored as KubernetesObject | undefined; // validated before admission
+  const after = object as unknown as KubernetesObject; // validated before admission
   if (kind.prefix === namespacePrefix) checkSwitch(request, deps, before, after);
   if (kind.prefix !== imagePrefix && kind.prefix !== profilePrefix) return undefined;
   if (kind.prefix === profilePrefix && place.namespace === defaultNamespace) checkOriginal(request, deps);

@@ -37,7 +37,8 @@ const maxSettingsChars = 1024 ** 2;
 export const admitSnapshotSettings: AdmissionRule = (request, deps) => {
   const { kind, place, subresource, user } = request;
   if (kind.prefix !== prefix || subresource !== undefined || request.object === undefined) return undefined;
-  const [before, after] = [request.stored, request.object] as unknown as [Snapshot | undefined, Snapshot]; // validated before admission
+  const before = request.stored as Snapshot | undefined; // validated before admission
+  const after = request.object as unknown as Snapshot; // validated before admission
   const given = after.spec.settings;
   if (before !== undefined && given !== undefined && given !== before.spec.settings)
     throw invalidObject(kind.served, place.name, [

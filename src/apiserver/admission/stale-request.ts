@@ -51,7 +51,8 @@ export const admitRepeatedRequest: AdmissionRule = ({ kind: { served }, object, 
     stored === undefined
   )
     return undefined;
-  const [before, after] = [stored, object] as unknown as [Instance, Instance]; // a volume has a subset of these fields
+  const before = stored as unknown as Instance; // a volume has a subset of these fields
+  const after = object as unknown as Instance; // a volume has a subset of these fields
   // A Transfer holds the object, and writes a new request for each pass.
   if ((before.spec.hold ?? after.spec.hold) !== undefined) return undefined;
   const past = before.status?.pastRequests ?? [];

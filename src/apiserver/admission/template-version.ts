@@ -16,7 +16,8 @@ export const admitTemplateVersion: AdmissionRule = ({ kind, object, stored, subr
     subresource !== undefined
   )
     return undefined;
-  const [before, after] = [stored, object] as unknown as [InstanceSet, InstanceSet]; // validated before admission
+  const before = stored as unknown as InstanceSet; // validated before admission
+  const after = object as unknown as InstanceSet; // validated before admission
   const [known, given] = [before, after].map(
     ({ metadata }) => metadata.annotations?.[sameTemplateAnnotation],
   );

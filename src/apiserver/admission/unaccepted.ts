@@ -24,7 +24,8 @@ export const admitUnaccepted: AdmissionRule = (
   if ((!isProfile && kind.prefix !== instancePrefix) || object === undefined || subresource !== undefined)
     return undefined;
   // A profile's spec is a part of an instance's.
-  const [before, after] = [stored, object] as unknown as [Instance | undefined, Instance]; // validated before admission
+  const before = stored as Instance | undefined; // validated before admission
+  const after = object as unknown as Instance; // validated before admission
   const marks = before?.metadata.annotations ?? {};
   const isSuspect = isProfile
     ? !isDeepStrictEqual(before?.spec, after.spec) && listNeeds(after).length > 0

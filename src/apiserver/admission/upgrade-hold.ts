@@ -10,7 +10,8 @@ const clusterPrefix = prefixOf(clusters);
 /** Rejects a request to finish that would end the hold of a future upgrade, or that would wait because of a mistyped name. */
 export const admitFinish: AdmissionRule = ({ kind, object, place, stored }, { store }) => {
   if (kind.prefix !== clusterPrefix) return undefined;
-  const [after, before] = [object, stored] as readonly (Cluster | undefined)[]; // validated against the CRD
+  const after = object as Cluster | undefined; // validated against the CRD
+  const before = stored as Cluster | undefined; // validated against the CRD
   const finish = after?.spec?.upgradeHold?.finish;
   const { featureLevel = Infinity, upgradeHold } = before?.status ?? {};
   if (finish === undefined || finish.level <= featureLevel) return undefined;

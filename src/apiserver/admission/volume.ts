@@ -26,7 +26,8 @@ export const admitVolumeSchedule: ObjectRule = ({ kind: { served }, object, plac
 /** The member would also refuse to shrink a disk, but by then placement would have given the space to other objects. */
 export const admitVolumeSize: ObjectRule = ({ kind: { served }, object, stored, place }) => {
   if (served.group !== musterGroup || served.plural !== storageVolumes.plural) return undefined;
-  const [before, after] = [stored, object] as unknown as (StorageVolume | undefined)[]; // validated before admission
+  const before = stored as StorageVolume | undefined; // validated before admission
+  const after = object as StorageVolume | undefined; // validated before admission
   const size = after?.spec.size;
   if (size === undefined || size === before?.spec.size) return undefined;
   const problem = evaluateSize(size, before);

@@ -44,7 +44,8 @@ export const admitWorkloadOnWitness: AdmissionRule = (
 ) => {
   if (kind.served.group !== musterGroup || object === undefined || subresource !== undefined)
     return undefined;
-  const [before, after] = [stored, object] as unknown as [Referrer | undefined, Referrer]; // validated before admission
+  const before = stored as Referrer | undefined; // validated when it was stored
+  const after = object as unknown as Referrer; // validated before admission
   const known = before === undefined ? [] : listAssignments(before);
   for (const { field, member } of listAssignments(after)) {
     if (known.some((one) => one.member === member)) continue;
@@ -61,7 +62,8 @@ export const admitWorkloadOnWitness: AdmissionRule = (
 /** Lets a member become a witness only while nothing depends on it. */
 export const admitWitnessRole: AdmissionRule = ({ kind, object, place, stored }, { store }) => {
   if (kind.prefix !== prefixOf(members) || object === undefined || stored === undefined) return undefined;
-  const [before, after] = [stored, object] as unknown as [Member, Member]; // validated before admission
+  const before = stored as unknown as Member; // validated when it was stored
+  const after = object as unknown as Member; // validated before admission
   if (isWitness(before) || !isWitness(after)) return undefined;
   const view = viewStore(store);
   const refuse = (why: string): Error =>

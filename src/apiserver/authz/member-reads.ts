@@ -11,13 +11,13 @@ import type { Authorizer } from './authorizer.ts';
 import { isPathAttributes, type Attributes } from './policy-rule.ts';
 
 const userPrefix = 'system:member:';
-const maxWitnesses = 50_000;
+const maxReferrers = 50_000;
 
 /**
  * Caches the key of the instance that last justified each read, because every open watch is authorized again every few
  * seconds. The cached instance is still checked each time; only the search for it is saved.
  */
-type Witnesses = Map<string, string>;
+type Referrers = Map<string, string>;
 
 const readVerbs: readonly string[] = ['get', 'list', 'watch'];
 
@@ -26,13 +26,13 @@ const readVerbs: readonly string[] = ['get', 'list', 'watch'];
  * Kubernetes' node authorizer does; no role could express it.
  */
 export function withMemberReads(authorizer: Authorizer, store: StoreReader): Authorizer {
-  const witnesses: Witnesses = new Map();
+  const referrers: Referrers = new Map();
   return {
     ...authorizer,
     decide(user, attributes) {
       const decision = authorizer.decide(user, attributes);
       if (decision.isAllowed || !user.groups.includes(membersGroup)) return decision;
-      return isReferencedOn(user.name.slice(userPrefix.length), attributes, store, witnesses)
+      return isReferencedOn(user.name.slice(userPrefix.length), attributes, store, referrers)
         ? { isAllowed: true, reason: 'an instance on this member references it' }
         : decision;
     },
@@ -43,7 +43,7 @@ function isReferencedOn(
   member: string,
   attributes: Attributes,
   store: StoreReader,
-  witnesses: Witnesses,
+  referrers: Referrers,
 ): boolean {
   if (isPathAttributes(attributes)) return false;
   const { verb, group, resource, subresource, namespace, name } = attributes;
@@ -54,7 +54,7 @@ function isReferencedOn(
     const entry = store.get(storageKey(prefixOf(profiles), { namespace, name: profile }));
     return entry && (decodeStoredJson(entry.value) as Profile); // the Profile was validated when stored
   };
-  const isWitness = (entry: StoredEntry | undefined): boolean => {
+  const isReferrer = (entry: StoredEntry | undefined): boolean => {
     // Only the instances that name the member are decoded.
     if (entry === undefined || !mentions(entry, JSON.stringify(member))) return false;
     const { spec, status } = decodeStoredJson(entry.value) as Instance; // the Instance was validated when stored
@@ -66,9 +66,9 @@ function isReferencedOn(
     );
   };
   const question = JSON.stringify([member, resource, namespace, name]);
-  if (isWitness(store.get(witnesses.get(question) ?? ''))) return true;
-  const found = store.range(`${prefixOf(instances)}${namespace}/`).entries.find(isWitness);
-  if (witnesses.size >= maxWitnesses) witnesses.clear();
-  if (found !== undefined) witnesses.set(question, found.key);
+  if (isReferrer(store.get(referrers.get(question) ?? ''))) return true;
+  const found = store.range(`${prefixOf(instances)}${namespace}/`).entries.find(isReferrer);
+  if (referrers.size >= maxReferrers) referrers.clear();
+  if (found !== undefined) referrers.set(question, found.key);
   return found !== undefined;
 }

@@ -24,7 +24,8 @@ export function beginsRename({ kind, object, place, stored }: CountedWrite, stor
 /** Whether the write drops `renamedFrom` before the old disk has arrived, which turns a rename into a new instance. */
 export function abandonsRename({ kind, object, stored }: CountedWrite): boolean {
   if (kind.prefix !== instancePrefix || stored === undefined) return false;
-  const [before, after] = [stored.object, object] as unknown as [Instance, Instance]; // validated before admission
+  const before = stored.object as unknown as Instance; // validated before admission
+  const after = object as unknown as Instance; // validated before admission
   const { renamedFrom } = before.spec;
   return (
     renamedFrom !== undefined &&

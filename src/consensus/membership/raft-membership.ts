@@ -291,12 +291,12 @@ export class RaftMembership implements Membership {
   async #leaveOffice(peer: Peer, database: ConfigurationChanges, signal: AbortSignal): Promise<void> {
     if (peer.id !== this.#options.self.id) return;
     const voters = (await database.cluster(signal)).filter(({ role }) => role === 'voter');
-    const heir = voters.find(({ id }) => id !== peer.id);
-    if (heir === undefined) {
+    const successor = voters.find(({ id }) => id !== peer.id);
+    if (successor === undefined) {
       throw new ConsensusError('NoQuorum', `taking the vote of ${peer.name}, the only voter`);
     }
-    const heirName = this.peers.findById(heir.id)?.name ?? heir.address;
-    await this.#handOver(heirName, heir.id, database);
+    const successorName = this.peers.findById(successor.id)?.name ?? successor.address;
+    await this.#handOver(successorName, successor.id, database);
     throw new ConsensusError('NotLeader', `changing the role of ${peer.name}, which handed leadership over`);
   }
 

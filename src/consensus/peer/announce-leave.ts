@@ -14,7 +14,7 @@ export interface LeaveDeps {
 const answerLimitMs = 1_000;
 // How long a stopping member waits for a new leader, which responds late while it fills its caches. Unless told of the stop,
 // that leader would keep this member as a voter, and demote one that keeps running.
-const heirLimitMs = 5_000;
+const successorLimitMs = 5_000;
 const pauseMs = 25;
 
 /**
@@ -27,7 +27,7 @@ export async function announceLeave(
   signal: AbortSignal,
 ): Promise<boolean> {
   const { clock, upstream, isLeaderKnown } = deps;
-  const firstLimitMs = isElecting ? heirLimitMs : answerLimitMs;
+  const firstLimitMs = isElecting ? successorLimitMs : answerLimitMs;
   for (let untilMs = clock.monotonicMs() + firstLimitMs; clock.monotonicMs() < untilMs;) {
     const answer = await askToLeave(deps, signal);
     if (answer?.isDone === true) return true;

@@ -11,7 +11,7 @@ export interface Admission {
   /** The members whose disks need more space before more writes are admitted. */
   readonly short: readonly string[];
   /** The members that should take over the leadership. */
-  readonly heirs: readonly string[];
+  readonly successors: readonly string[];
 }
 
 /**
@@ -26,6 +26,6 @@ export function evaluateAdmission(leader: VoterSpace, others: readonly VoterSpac
   const ofMajority = levels[Math.floor(voters.length / 2)] ?? own;
   const level = own === 'full' ? own : ofMajority;
   const short = level === 'ok' ? [] : voters.filter((one) => one.level !== undefined && one.level !== 'ok');
-  const heirs = own === 'ok' ? [] : others.filter((one) => one.level === 'ok');
-  return { level, short: short.map(({ name }) => name), heirs: heirs.map(({ name }) => name) };
+  const successors = own === 'ok' ? [] : others.filter((one) => one.level === 'ok');
+  return { level, short: short.map(({ name }) => name), successors: successors.map(({ name }) => name) };
 }

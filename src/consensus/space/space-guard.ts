@@ -25,7 +25,7 @@ export interface SpaceGuardOptions {
   readonly handOver: (to: string, signal: AbortSignal) => Promise<void>;
 }
 
-const roomy: Admission = { level: 'ok', short: [], heirs: [] };
+const roomy: Admission = { level: 'ok', short: [], successors: [] };
 // Polls, because this guard is not notified when the voters change.
 const lookMs = 2_000;
 const lookLimitMs = 2_000;
@@ -43,7 +43,7 @@ export class SpaceGuard {
   #cancelLook: (() => void) | undefined;
   #looking: Promise<void> | undefined;
   #handedOverMs = -Infinity;
-  #lastHeir: string | undefined;
+  #lastSuccessor: string | undefined;
   #inherited: DiskLevel = 'ok';
 
   constructor(options: SpaceGuardOptions) {
@@ -115,13 +115,13 @@ export class SpaceGuard {
     const before = this.#admission.level;
     if (!this.#isLeading() || !this.#isAnyShort()) this.#admission = roomy;
     else this.#admission = await this.#evaluate();
-    const { level, short, heirs } = this.#admission;
+    const { level, short, successors } = this.#admission;
     if (this.#isLeading() && !this.#isInheriting()) announce(level);
     if (level !== before && level === 'ok') logger.info({}, 'writes of any size are accepted again');
     else if (level !== before) logger.warn({ level, short }, 'writes rejected: not enough free disk space');
     // Avoid the previous choice, because the node of a member whose disk was recently full may not be running yet.
-    const heir = heirs.find((name) => name !== this.#lastHeir) ?? heirs[0];
-    if (heir !== undefined) await this.#handOver(heir);
+    const successor = successors.find((name) => name !== this.#lastSuccessor) ?? successors[0];
+    if (successor !== undefined) await this.#handOver(successor);
   }
 
   async #evaluate(): Promise<Admission> {
@@ -142,20 +142,20 @@ export class SpaceGuard {
     }
   }
 
-  async #handOver(heir: string): Promise<void> {
+  async #handOver(successor: string): Promise<void> {
     const { clock, logger, handOver, gauge } = this.#options;
     if (clock.monotonicMs() - this.#handedOverMs < handOverPauseMs) return;
     this.#handedOverMs = clock.monotonicMs();
-    this.#lastHeir = heir;
+    this.#lastSuccessor = successor;
     logger.warn(
-      { heir, disk: describeDisk(gauge.report) },
+      { successor, disk: describeDisk(gauge.report) },
       "handing leadership over: this member's disk is nearly full",
     );
     using deadline = createDeadline(clock, handOverLimitMs, 'handing leadership over', this.#closing.signal);
     try {
-      await handOver(heir, deadline.signal);
+      await handOver(successor, deadline.signal);
     } catch (error) {
-      logger.warn({ heir, cause: describeError(error) }, 'leadership could not be handed over');
+      logger.warn({ successor, cause: describeError(error) }, 'leadership could not be handed over');
     }
   }
 

@@ -22,5 +22,5 @@ export const linuxPlatform: Platform = {
   openLxdSocket,
   tryStore,
   useProxySettings,
-  witnesses: hostClockReferences,
+  clockReferences: hostClockReferences,
 };

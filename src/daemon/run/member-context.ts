@@ -33,5 +33,5 @@ export interface Platform {
   readonly openLxdSocket: typeof openLxdSocket;
   readonly tryStore: typeof tryStore;
   readonly useProxySettings: typeof useProxySettings;
-  readonly witnesses: ClockReferences;
+  readonly clockReferences: ClockReferences;
 }

@@ -138,12 +138,15 @@ export async function startMember(given: MemberContext): Promise<RunningMember> 
 async function openCheckedClock(context: MemberContext): Promise<MemberClock> {
   const {
     dataDir,
-    platform: { witnesses },
+    platform: { clockReferences },
   } = context;
-  const clock = await openMemberClock(dataDir, context.clock, witnesses);
+  const clock = await openMemberClock(dataDir, context.clock, clockReferences);
   if (existsSync(clockFileOf(dataDir)) && clock.read().trust === 'trusted') return clock;
   const peers = await readPeersFile(dataDir.peers);
-  await checkClock({ ...context, clock, witnesses, listPeers: () => peers }, new AbortController().signal);
+  await checkClock(
+    { ...context, clock, clockReferences, listPeers: () => peers },
+    new AbortController().signal,
+  );
   return clock;
 }
 
@@ -207,7 +210,7 @@ function listParts(deps: PartsDeps, signal: AbortSignal): Record<keyof typeof me
           ...context,
           clusterApi,
           events,
-          witnesses: context.platform.witnesses,
+          clockReferences: context.platform.clockReferences,
           listPeers: () => peers.list(),
         },
         until,

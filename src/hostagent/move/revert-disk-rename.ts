@@ -17,14 +17,14 @@ const underWay: WorkResult = { recheckMs: 500 };
  */
 export async function revertDiskRename(
   deps: RevertRenameDeps,
-  heir: Instance,
+  successor: Instance,
   signal: AbortSignal,
 ): Promise<WorkResult | undefined> {
   const { disks, records } = deps;
-  const former = findFormer(deps, heir);
+  const former = findFormer(deps, successor);
   if (former === undefined) return undefined;
-  const hostName = hostNameOf(heir);
-  const volume = volumeName(hostName, uidOf(heir));
+  const hostName = hostNameOf(successor);
+  const volume = volumeName(hostName, uidOf(successor));
   const to = volumeName(hostNameOf(former), uidOf(former));
   if (disks.isBusy(to)) return underWay;
   // The record exists from before the first rename until the rollback is complete, so without it there is nothing to undo.
@@ -34,18 +34,19 @@ export async function revertDiskRename(
   const doing = `returning its disk to ${former.metadata.name}`;
   // An earlier step of the deletion has already drained the instance.
   const drained = { ...deps, isDraining: () => Promise.resolve(false) };
-  if (await killFor(drained, { stored: heir, hostName }, 'Renaming', doing, signal)) {
+  if (await killFor(drained, { stored: successor, hostName }, 'Renaming', doing, signal)) {
     const request = { doing, wake: () => deps.wake(hostName), after: () => records.remove(volume) };
     disks.changeSnapshot(disk.pool, { action: 'renameVolume', volume, to }, request);
   }
   return underWay;
 }
 
-function findFormer({ informers }: RevertRenameDeps, heir: Instance): Instance | undefined {
+function findFormer({ informers }: RevertRenameDeps, successor: Instance): Instance | undefined {
   const former = informers.instances.get(
-    formatKey({ ...heir.metadata, name: heir.status?.renamedFrom ?? '' }),
+    formatKey({ ...successor.metadata, name: successor.status?.renamedFrom ?? '' }),
   );
-  return former?.status?.renamedTo?.uid === uidOf(heir) && former.metadata.deletionTimestamp === undefined
+  return former?.status?.renamedTo?.uid === uidOf(successor) &&
+    former.metadata.deletionTimestamp === undefined
     ? former
     : undefined;
 }

@@ -149,15 +149,16 @@ async function renameRootVolume(deps: HandoverDeps, held: Held, signal: AbortSig
   const { namespace = 'default' } = stored.metadata;
   const { name = '', uid = '' } = stored.status?.renamedTo ?? {};
   const findRenamed = () => informers.instances.get(formatKey({ namespace, name }));
-  const heir = findRenamed();
-  if (heir?.metadata.uid !== uid || heir.metadata.deletionTimestamp !== undefined) return { recheckMs };
+  const successor = findRenamed();
+  if (successor?.metadata.uid !== uid || successor.metadata.deletionTimestamp !== undefined)
+    return { recheckMs };
   const { disk } = await requireRecord(deps, held);
   const hostName = instanceHostName(namespace, name);
   const to = volumeName(hostName, uid);
   if ((await disks.find(disk.pool, to, signal)) !== undefined) return {};
-  await records.put({ uid, object: rememberObject(heir), disk: { ...disk, isMade: false } }, hostName);
+  await records.put({ uid, object: rememberObject(successor), disk: { ...disk, isMade: false } }, hostName);
   // No `await` may come between this check and the job: the new instance's deletion waits only for jobs that have begun.
-  if (findRenamed() !== heir) return { recheckMs };
+  if (findRenamed() !== successor) return { recheckMs };
   disks.changeSnapshot(
     disk.pool,
     { action: 'renameVolume', volume, to },

@@ -166,7 +166,7 @@ export async function growFile(
   if (had > sizeBytes)
     throw new HostError(
       'NotSupported',
-      `resizing ${source}: it has ${humanizeBytes(had)} and cannot shrink; set spec.size to at least that`,
+      `resizing ${source}: it has ${humanizeBytes(had)} and cannot shrink; set spec.size, or this member's size in spec.members, to at least that`,
     );
 }
 

@@ -105,7 +105,7 @@ async function applyStateChange(call: Call, instance: Instance, change: StateCha
   if (!isConcerned(instance, change)) throw new Error(describeRefusal(instance, action));
   if (action === 'restart') return restart(call, instance, change);
   if (action === 'freeze') return freeze(call, instance);
-  return action === 'stop' ? stop(call, instance, change) : start(call, instance);
+  return action === 'stop' ? stop(call, instance, change) : startInstance(call, instance);
 }
 
 function describeRefusal(instance: Instance, action: StateChange['action']): string {
@@ -145,7 +145,7 @@ function evaluateStop(current: Instance): Progress {
 }
 
 /** Reverts `spec.running` if the start fails, because in LXD such an instance stays stopped. */
-async function start(call: Call, instance: Instance): Promise<void> {
+export async function startInstance(call: Call, instance: Instance): Promise<void> {
   const changed = await patch(call, instance, buildRunPatch(instance, true));
   try {
     await followInstance(call, changed, (current) => evaluateStart(current, instance));

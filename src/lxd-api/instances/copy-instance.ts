@@ -14,6 +14,7 @@ import { changeObject, checkName, getObject } from '../objects.ts';
 import { notSupported, type Reply, LxdError } from '../reply.ts';
 import { startTransfer } from '../run-transfer.ts';
 import { followChange } from './change-instance.ts';
+import { startInstance } from './change-state.ts';
 import { createOperation, followOperation, startOn } from './follow.ts';
 import { readRelatedObjects } from './read-related-objects.ts';
 import { getSnapshot, listSnapshots } from './snapshot-routes.ts';
@@ -33,7 +34,6 @@ export async function copyInstance(call: Call, body: Body, empty: Instance): Pro
   ].includes(true);
   const overridesProfiles = source.flag('override_snapshot_profiles') === true;
   source.finish(['type', 'base-image', 'live', 'allow_inconsistent', 'refresh']);
-  if (empty.spec.running === true) throw notSupported('Starting a copy within its creation');
   const original = await getObject(there, instances, name);
   const snapshot = snapshotName === undefined ? undefined : await getSnapshot(there, original, snapshotName);
   if (overridesProfiles && !isBare && (await listSnapshots(there, original)).length > 0)
@@ -63,6 +63,8 @@ export async function copyInstance(call: Call, body: Body, empty: Instance): Pro
       spec: applyMergePatch(stored.spec, overrides) as Instance['spec'], // the API validates the spec
     }));
     await followChange(lasting, copy, changed);
+    if (empty.spec.running === true)
+      await startInstance(lasting, await getObject(lasting, instances, to.name));
   });
 }
 
@@ -75,7 +77,7 @@ async function describeCopy(
   const like = {
     ...empty,
     metadata: { ...empty.metadata, annotations: pickSpellings(original) },
-    spec: { ...original.spec, ...empty.spec },
+    spec: { ...original.spec, ...empty.spec, running: false },
   };
   const around = await readRelatedObjects(call, [like]);
   const shown = showWritable(like, around);

@@ -132,6 +132,7 @@ function viewNetwork(call: Call, network: Network, users: readonly User[]) {
     description,
     type,
     managed: true,
+    project: defaultNamespace,
     config: showNetworkConfig(network, member),
     used_by: usedBy,
     ...parts,

@@ -1,3 +1,4 @@
+import { withoutWitnesses, isWitness } from '../../api/cluster/witness.ts';
 import type { Member } from '../../api/generated/member.ts';
 import { members } from '../../api/generated/resources.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
@@ -139,7 +140,7 @@ export async function completePending<T extends KubernetesObject>(
 ): Promise<void> {
   const pending = await findPending(call, kind, name);
   const all = (await listIfAllowed(call, members)) ?? [];
-  const names = all.map(({ metadata }) => metadata.name);
+  const names = withoutWitnesses(all).map(({ metadata }) => metadata.name);
   const { own, shared } = splitConfig(config, ownKeys);
   const [ownKey] = Object.keys(own);
   // The only member of a cluster needs no `?target=`.
@@ -155,7 +156,10 @@ export async function completePending<T extends KubernetesObject>(
       400,
       `${kind} "${name}" keeps the keys of its failed creation: repeat it without keys`,
     );
-  await create(failed ?? shared, configs).catch(async (error: unknown) => {
+  // A script that defines it on every member also names a witness, which creates nothing.
+  const witnesses = all.filter(isWitness).map(({ metadata }) => metadata.name);
+  const ofHosts = new Map([...configs].filter(([member]) => !witnesses.includes(member)));
+  await create(failed ?? shared, ofHosts).catch(async (error: unknown) => {
     if (error instanceof LxdError && error.code === 500)
       await changeDefinitions(call, `${kind}/${name}`, { isErrored: true, shared });
     throw error;

@@ -84,6 +84,8 @@ export function writePoolConfig(
   const hasOneSize = (stored.status?.members ?? []).length <= 1 && findOwnSize(stored, member) === undefined;
   if (member === undefined || hasOneSize) return writeSharedConfig(stored, description, given);
   const { size, ...shared } = given;
+  if (!size && findOwnSize(stored, member) !== undefined)
+    throw new LxdError(400, 'The key "size" of a pool cannot be unset');
   const pool = writeSharedConfig(stored, description, shared);
   return size && size !== before['size'] ? { ...pool, spec: withMemberSize(pool.spec, member, size) } : pool;
 }

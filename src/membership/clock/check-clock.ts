@@ -15,7 +15,7 @@ import type { MemberClock } from './member-clock.ts';
 
 export interface CheckClockDeps extends OwnMember {
   readonly clock: MemberClock;
-  readonly witnesses: ClockReferences;
+  readonly clockReferences: ClockReferences;
   readonly listPeers: () => readonly Peer[];
 }
 
@@ -32,7 +32,7 @@ const retryMs = 1_000;
 
 /** Compares the host's clock with the other members', reports the result, and records the time for the next start. */
 export async function watchClock(deps: ReportDeps, signal: AbortSignal): Promise<void> {
-  const { clock, dataDir, logger, witnesses } = deps;
+  const { clock, dataDir, logger, clockReferences } = deps;
   using changes = followChanges([clock], clock);
   const file = { isWritten: existsSync(clockFileOf(dataDir)) };
   while (!isAborted(signal)) {
@@ -40,7 +40,7 @@ export async function watchClock(deps: ReportDeps, signal: AbortSignal): Promise
       clock.confirm(clock.host.now(), clock.monotonicMs());
     const conditionText = await checkClock(deps, signal);
     const [written, reported] = await Promise.allSettled([
-      recordTime(dataDir, clock, witnesses),
+      recordTime(dataDir, clock, clockReferences),
       report(deps, conditionText, signal),
     ]);
     if (written.status === 'fulfilled') file.isWritten = true;
@@ -52,7 +52,7 @@ export async function watchClock(deps: ReportDeps, signal: AbortSignal): Promise
 
 /** Decides which time the member uses, and returns its condition. */
 export async function checkClock(deps: CheckClockDeps, signal: AbortSignal): Promise<ConditionText> {
-  const { clock, config, dataDir, identity, random, witnesses } = deps;
+  const { clock, config, dataDir, identity, random, clockReferences } = deps;
   const hostMs = clock.host.now();
   const startMs = clock.monotonicMs();
   const others = deps
@@ -62,7 +62,7 @@ export async function checkClock(deps: CheckClockDeps, signal: AbortSignal): Pro
   const asked = [...others.slice(first), ...others.slice(0, first)].slice(0, askedMax);
   const answers = await Promise.all(
     asked.map(async (peer) => {
-      const timeMs = await witnesses.askPeer(peer, identity, signal);
+      const timeMs = await clockReferences.askPeer(peer, identity, signal);
       return timeMs === undefined ? [] : [timeMs - hostMs - (clock.monotonicMs() - startMs)];
     }),
   );
@@ -71,7 +71,7 @@ export async function checkClock(deps: CheckClockDeps, signal: AbortSignal): Pro
   else if (
     clock.read().trust !== 'trusted' &&
     answers.flat().length === 0 &&
-    (await witnesses.isSynchronized())
+    (await clockReferences.isSynchronized())
   )
     clock.confirm(hostMs, startMs);
   else clock.leaveUnconfirmed();

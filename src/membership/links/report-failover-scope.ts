@@ -1,5 +1,6 @@
 import { namespaces } from '../../api/builtin.ts';
 import { findShutdown } from '../../api/cluster/shutdown.ts';
+import { isWitness } from '../../api/cluster/witness.ts';
 import { findCondition } from '../../api/conditions.ts';
 import { clusterLinks, members, clusters } from '../../api/generated/resources.ts';
 import {
@@ -34,7 +35,12 @@ export async function reportFailoverScope(
   // List the members after the namespaces. A member that joins later, and so is missed here, already sees the failover target
   // and asks it before starting an instance.
   const { items } = await api.list(members, {}, signal);
-  const joined = items.filter(({ status }) => status?.id !== undefined);
+  // The same holds for a witness that loses its role, so an empty witness needs no fence device.
+  const joined = items.filter(
+    ({ spec, status }) =>
+      status?.id !== undefined &&
+      (!isWitness({ spec }) || status.instanceCount !== 0 || status.strays !== undefined),
+  );
   return { namespaces: names, members: joined.map(({ metadata }) => metadata.name) };
 }
 

@@ -1,3 +1,4 @@
+import { isWitness } from '../../api/cluster/witness.ts';
 import { formatTimestamp } from '../../api/formats/timestamp.ts';
 import type { CephCluster, CephClusterStatusMonitor } from '../../api/generated/ceph-cluster.ts';
 import type { Member } from '../../api/generated/member.ts';
@@ -61,7 +62,7 @@ function changeOne(seats: Monitor[], members: readonly Member[], nowMs: number):
 }
 
 function isLate(member: Member): boolean {
-  return member.status?.awaitedSince !== undefined && !isOnline(member);
+  return member.status?.awaitedSince !== undefined && !isOnline(member) && !isWitness(member);
 }
 
 function isLeaving({ member: name, address }: Monitor, members: readonly Member[]): boolean {

@@ -61,14 +61,16 @@ function isStagedDisk({ metadata: { annotations, creationTimestamp, labels }, sp
 /** Returns the current members that were chosen before, have a copy, import the image or run instances of it. */
 function keptMembers(
   draft: Draft<Image>,
-  { hasMember, isWitness, listUsingMembers }: ReplicasDeps,
+  { hasMember, isWitness, listOnlineMembers, listUsingMembers }: ReplicasDeps,
 ): readonly string[] {
   const names = [...holdersOf(draft), importerOf(draft) ?? '', ...(draft.status.wantedMembers ?? [])];
   const isHost = (name: string): boolean => isWitness?.(name) !== true;
-  // A member that has become a witness keeps its copy while it is the only one, or the source of updates.
+  // A member that has become a witness keeps its copy while no online host has one, or it is the source of updates.
   const isIrreplaceable = (name: string): boolean =>
-    !holdersOf(draft).some(isHost) ||
+    !holdersOf(draft).some((holder) => listOnlineMembers().includes(holder)) ||
     (name === importerOf(draft) && (draft.spec.autoUpdate === true || isRefreshWanted(draft)));
-  const kept = names.filter((name) => isHost(name) || isIrreplaceable(name));
+  const kept = names.filter(
+    (name) => isHost(name) || (isIrreplaceable(name) && draft.status.wantedMembers?.includes(name) !== false),
+  );
   return [...new Set([...kept, ...listUsingMembers(draft)])].filter(hasMember);
 }

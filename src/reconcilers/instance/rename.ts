@@ -59,17 +59,17 @@ function inheritRecords(former: Instance, epoch: number): InstanceStatus {
  */
 export type RenameStep = 'finish' | 'promise' | 'revoke';
 
-export function planRename(former: Instance, heir: Instance | undefined): RenameStep | undefined {
+export function planRename(former: Instance, successor: Instance | undefined): RenameStep | undefined {
   const { renamedTo, imageDigest, move } = former.status ?? {};
   if (isDeleting(former.metadata)) return undefined;
-  if (heir === undefined) return renamedTo === undefined ? undefined : 'revoke';
+  if (successor === undefined) return renamedTo === undefined ? undefined : 'revoke';
   // Do nothing while the new instance is being deleted: its member first returns the disk to the former instance.
-  if (isDeleting(heir.metadata)) return undefined;
+  if (isDeleting(successor.metadata)) return undefined;
   if (renamedTo === undefined) {
     // Start the rename only once the new instance is `Resolved`. Until then, the former instance keeps running.
     const isDue =
-      isRenamedFrom(heir, former) &&
-      isTrue(heir.status, 'Resolved') &&
+      isRenamedFrom(successor, former) &&
+      isTrue(successor.status, 'Resolved') &&
       imageDigest !== undefined &&
       move === undefined &&
       findClaim(former) === undefined;
@@ -77,12 +77,12 @@ export function planRename(former: Instance, heir: Instance | undefined): Rename
   }
   // Check the new instance's status, because its `spec.renamedFrom` may have been removed by now.
   if (
-    renamedTo.uid === heir.metadata.uid &&
-    heir.status?.renamedFrom !== undefined &&
-    heir.status.imageDigest !== undefined
+    renamedTo.uid === successor.metadata.uid &&
+    successor.status?.renamedFrom !== undefined &&
+    successor.status.imageDigest !== undefined
   )
     return 'finish';
-  return isRenamedFrom(heir, former) ? undefined : 'revoke';
+  return isRenamedFrom(successor, former) ? undefined : 'revoke';
 }
 
 /**
@@ -91,7 +91,7 @@ export function planRename(former: Instance, heir: Instance | undefined): Rename
  */
 export function renameSnapshot(
   { apiVersion, kind, metadata, spec, status }: Snapshot,
-  { name: heir, uid: heirUid = '' }: Pick<Instance['metadata'], 'name' | 'uid'>,
+  { name: successor, uid: successorUid = '' }: Pick<Instance['metadata'], 'name' | 'uid'>,
   used: ReadonlySet<string> = new Set(),
 ): Snapshot | undefined {
   const { name, namespace = '', uid = '', labels, deletionTimestamp } = metadata;
@@ -99,8 +99,8 @@ export function renameSnapshot(
   if (takenAt === undefined) return undefined;
   const prefix = `${spec.of.name}.`;
   const short = name.startsWith(prefix) ? name.slice(prefix.length) : name;
-  const usual = `${heir}.${short}`;
-  const free = used.has(usual) || usual.length > maxNameLength ? `${heir}.${uid}` : usual;
+  const usual = `${successor}.${short}`;
+  const free = used.has(usual) || usual.length > maxNameLength ? `${successor}.${uid}` : usual;
   return {
     apiVersion,
     kind,
@@ -110,11 +110,11 @@ export function renameSnapshot(
       ...(labels === undefined ? {} : { labels }),
       // The snapshot's data exists already, and must be removed even if the object is deleted before its first
       // reconcile.
-      ownerReferences: [{ apiVersion, kind: 'Instance', name: heir, uid: heirUid }],
+      ownerReferences: [{ apiVersion, kind: 'Instance', name: successor, uid: successorUid }],
       finalizers: [snapshotFinalizer],
     },
     spec: {
-      of: { kind: 'Instance', name: heir },
+      of: { kind: 'Instance', name: successor },
       renamedFrom: spec.renamedFrom ?? { name, uid, takenAt, sequence: status?.sequence },
       description: spec.description,
       settings: spec.settings,

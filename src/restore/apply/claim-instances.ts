@@ -72,8 +72,9 @@ export async function claimInstance(job: Job, instance: Instance): Promise<void>
   });
   // A pending rename would combine the restored disk with the spec from before the restore. The claim makes later
   // renames fail.
-  const heir = (await listPresent(job, instances)).find((one) => isRenamedFrom(one, instance));
-  if (heir !== undefined) throw new Error(`instance ${name} is being renamed to ${heir.metadata.name}`);
+  const successor = (await listPresent(job, instances)).find((one) => isRenamedFrom(one, instance));
+  if (successor !== undefined)
+    throw new Error(`instance ${name} is being renamed to ${successor.metadata.name}`);
 }
 
 /**

@@ -1,6 +1,7 @@
 // A refill restores the disks of objects that already exist, as after the restore of a whole cluster. It never
 // overwrites a disk.
 import { isRestoreFinished } from '../../api/cluster/backup.ts';
+import { withoutWitnesses, isWitness } from '../../api/cluster/witness.ts';
 import { isTrue } from '../../api/conditions.ts';
 import type { BackupRestore, BackupRestoreSpec } from '../../api/generated/backup-restore.ts';
 import type { Member } from '../../api/generated/member.ts';
@@ -26,7 +27,7 @@ export function planRefill({ spec, status }: BackupRestore, facts: RefillFacts):
       );
     if (!isLost(facts.members, lost)) throw new Error(`${lost} is online, so its instances are not lost`);
     if (!isUp(facts.members, target))
-      throw new Error(`${target} cannot replace ${lost}: it does not exist or is not online`);
+      throw new Error(`${target} cannot replace ${lost}: it does not exist, is not online, or is a witness`);
   }
   return (spec.newPools ?? []).flatMap((name) => {
     const pool = findObject(facts.pools, storagePools, name);
@@ -54,12 +55,12 @@ function isKnown(member: string, facts: RefillFacts): boolean {
 /** A member that has not joined since the cluster was restored has no ID. */
 function isLost(all: readonly Member[], name: string): boolean {
   const member = findObject(all, members, name);
-  return member?.status?.id === undefined || isMemberOffline(member);
+  return member?.status?.id === undefined || isMemberOffline(member) || isWitness(member);
 }
 
-/** Unlike `isOnline`, this includes an evacuated member. */
+/** Whether the member can take disks. Unlike `isOnline`, this includes an evacuated member. */
 export function isUp(all: readonly Member[], name: string): boolean {
-  const { status } = findObject(all, members, name) ?? {};
+  const { status } = findObject(withoutWitnesses(all), members, name) ?? {};
   return status?.id !== undefined && isTrue(status, 'Online');
 }
 
@@ -96,7 +97,7 @@ export function planOffer(
     throw new Error(`${former} is online again, so it is not replaced`);
   if (!isUp(all, member))
     throw new Error(
-      `its member ${member} does not exist or is offline: join a host under that name, or pass --replace ${former}=MEMBER`,
+      `its member ${member} does not exist or is offline, or is a witness: join a host under that name, or pass --replace ${former}=MEMBER`,
     );
   const recovery = { backup: restore.backup, digest };
   if (member === former) return { status: { recovery } };

@@ -91,7 +91,7 @@ export class Machine {
         platform: {
           openBroker: () => ({ ...commands, close: () => undefined }),
           openConsensus: () => Promise.resolve(new Replica(daemon, raft).open()),
-          witnesses: {
+          clockReferences: {
             askPeer: ({ address }) => {
               const other = this.#site.listMachines().find((one) => one.address === address);
               return Promise.resolve(other?.daemon && this.reaches(other) ? other.readClock() : undefined);

@@ -305,6 +305,13 @@ describe('lxd-api: names, snapshots, moves and grants with the real lxc', functi
     assert.equal(await isGranted(), false);
   });
 
+  it('starts a copy that a client of LXD 6 requests with "start" and its own profiles', async () => {
+    const source = { type: 'copy', source: 'model', override_snapshot_profiles: true };
+    const body = JSON.stringify({ name: 'started', start: true, profiles: ['default'], source });
+    await run(`lxc init box model && lxc query --wait -X POST -d '${body}' /1.0/instances`);
+    assert.equal(await run('lxc list started -c s -f csv'), 'RUNNING');
+  });
+
   it('takes limits from an instance type', async () => {
     await run('lxc init box t1 -t c1.5-m2 -c limits.memory=1GiB');
     const { config } = await show('t1');

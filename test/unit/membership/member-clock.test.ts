@@ -113,11 +113,11 @@ describe('the stored record of a clock', () => {
     await mkdir(path.join(directory.path, 'records'));
     const stored = '{"bootId":"first","uptimeMs":1000,"timeMs":1767225600000}';
     await writeFile(path.join(directory.path, 'records/clock.json'), stored);
-    const witnesses = { readBoot: () => Promise.resolve({ bootId: 'first', uptimeMs: 6_000 }) };
+    const clockReferences = { readBoot: () => Promise.resolve({ bootId: 'first', uptimeMs: 6_000 }) };
     const clock = await openMemberClock(
       { root: directory.path },
       new FakeClock(Date.UTC(2_037, 0)),
-      witnesses,
+      clockReferences,
     );
     assert.equal(clock.read().skewMs, Date.UTC(2_037, 0) - 1_767_225_605_000);
   });

@@ -61,6 +61,7 @@ export const poolView: View<StoragePool> = {
           facts={[
             ['Driver', pool.spec.driver],
             ['Size', pool.spec.size],
+            ...(pool.spec.members ?? []).map(({ name, size }) => [`Size on ${name}`, size] as const),
             ['Default volume size', pool.spec.volumeSize],
           ]}
         />

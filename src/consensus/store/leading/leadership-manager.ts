@@ -123,11 +123,11 @@ export class LeadershipManager {
   }
 
   /** Ends the term cleanly and runs `transfer`. Starts no new term until the transfer has finished. */
-  async handOver(heir: string, transfer: () => Promise<void>): Promise<void> {
+  async handOver(successor: string, transfer: () => Promise<void>): Promise<void> {
     const term = this.#term;
     if (term === undefined) throw new ConsensusError('NotLeader', 'handing over leadership');
     this.#isHandingOver = true;
-    term.feed.announceSuccessor(heir);
+    term.feed.announceSuccessor(successor);
     try {
       const reason = new ConsensusError(
         'NotLeader',

@@ -63,7 +63,10 @@ export async function runsGuest(
   directory: string,
   accelerator: Accelerator,
 ): Promise<boolean> {
-  const [value, port, halt, resetVector] = [0x2a, 0xf4, 0xf4, 0xfff0] as const;
+  const value = 0x2a;
+  const port = 0xf4;
+  const halt = 0xf4;
+  const resetVector = 0xfff0;
   const rom = Buffer.alloc(0x10000, halt);
   rom.set([0xb0, value, 0xe6, port], resetVector); // mov al, value; out port, al
   const path = join(directory, 'probe.rom');

@@ -6,7 +6,7 @@ describe('consensus/peer/leader-link: a member that stops, and reaches no leader
   for (const [what, isElecting, hint, least, most] of [
     ['does not wait when nobody leads', false, undefined, 0, 0],
     ['waits a moment for one that is known', false, '2', 1_000, 1_100],
-    ['waits for its heir, which is busy with taking over', true, undefined, 5_000, 5_100],
+    ['waits for its successor, which is busy with taking over', true, undefined, 5_000, 5_100],
   ] as const) {
     it(what, async () => {
       const clock = new FakeClock();

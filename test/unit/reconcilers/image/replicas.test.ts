@@ -100,6 +100,24 @@ describe('reconcilers/image/replicas', () => {
     });
   }
 
+  for (const [online, isKept] of [
+    [['c'], true],
+    [['b', 'c'], false],
+  ] as const)
+    it(`${isKept ? 'keeps' : 'releases'} the copy of a witness while the online hosts are ${online.join()}, and b has the other`, async () => {
+      const image = buildImage('busybox', {
+        status: { members: ready('a', 'b'), wantedMembers: ['a', 'b'] },
+      });
+      await runStep(replicas, image, {
+        listOnlineMembers: () => online,
+        hasMember: () => true,
+        isWitness: (name) => name === 'a',
+        listUsingMembers: () => [],
+        minimalReplica: () => 3,
+      });
+      assert.equal(image.status.wantedMembers?.includes('a'), isKept);
+    });
+
   it('chooses the same members again, and others for another image', async () => {
     const deps = {
       listOnlineMembers: () => all,

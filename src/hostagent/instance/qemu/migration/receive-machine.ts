@@ -81,13 +81,14 @@ async function checkLayout(
   // The source's device IDs may differ from ours. Translating them is safe, because the guest sees only a NIC's slot.
   const devices = spec.devices.map((one) => ({ ...one, id: foreignIds?.get(one.id) ?? one.id }));
   const ownIds = new Map([...(foreignIds ?? [])].map(([own, foreign]) => [foreign, own]));
-  const misfit = layout && (await findLocalIncompatibility(tools, layout, { ...spec, devices }, signal));
-  if (layout !== undefined && misfit === undefined)
+  const incompatibility =
+    layout && (await findLocalIncompatibility(tools, layout, { ...spec, devices }, signal));
+  if (layout !== undefined && incompatibility === undefined)
     return { ...layout, slots: layout.slots.map((id) => ownIds.get(id) ?? id) };
   const desired = foreignIds === undefined ? 'migration.stateful' : '--live';
   throw new HostError(
     'NotSupported',
-    `${misfit ?? 'the source has not described the VM'}; without ${desired} it moves by a restart`,
+    `${incompatibility ?? 'the source has not described the VM'}; without ${desired} it moves by a restart`,
   );
 }
 

@@ -94,8 +94,8 @@ export async function loadMemory(
 ): Promise<Required<MachineState> | undefined> {
   const layout = await readSaved(tools, spec, parent);
   if (layout?.uid !== spec.uid) return undefined;
-  const misfit = await findLocalIncompatibility(tools, layout, spec, parent);
-  if (misfit !== undefined) throw new HostError('NotSupported', misfit);
+  const incompatibility = await findLocalIncompatibility(tools, layout, spec, parent);
+  if (incompatibility !== undefined) throw new HostError('NotSupported', incompatibility);
   using deadline = createDeadline(tools.clock, streamStallMs, 'loading the memory', parent);
   const { signal } = deadline;
   const state = { spec, slots: layout.slots };

@@ -111,12 +111,12 @@ describe('consensus/store/leading/take-over', () => {
     const { term } = await taking;
     assert.equal(successor.revision, 1);
     await new LogTable({ term, database: bench.database.connection(), clock }).release();
-    const heir = new StoreState(() => 0);
+    const successor = new StoreState(() => 0);
     assert.equal(
-      (await takeOver(bench.database.connection(), heir, { clock, leaseMs: 100 })).isReleased,
+      (await takeOver(bench.database.connection(), successor, { clock, leaseMs: 100 })).isReleased,
       true,
     );
-    assert.equal(heir.revision, 1);
+    assert.equal(successor.revision, 1);
   });
 
   it('writes a batch as one statement', async () => {
