@@ -106,6 +106,7 @@ function isStandbyReport(member: string, stored: JsonObject, object: JsonObject)
       next: _next,
       former: _former,
       message: _message,
+      progress: _progress,
       ...standby
     } = asObject(asObject(status)['standby']);
     return { ...asObject(status), standby };

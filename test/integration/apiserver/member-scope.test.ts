@@ -103,6 +103,7 @@ describe('apiserver: who may change what', () => {
       403,
     ],
     ['a member report its standby copy', keptBy('n1'), { standby: { copy } }, 200],
+    ['a member report the progress of its copy', keptBy('n1'), { standby: { progress: '1 GiB' } }, 200],
     ['it report that of another', keptBy('n3'), { standby: { copy } }, 403],
     ['it take the instance that it has a copy of', keptBy('n1'), { member: 'n1' }, 403],
     [
