@@ -53,6 +53,8 @@ const shortPauseMs = 60;
 const maxPauseMs = 1_500;
 // After this many rounds the leader counts as unreachable. An election and the start of a term are over by then.
 const unreachableRounds = 12;
+// Across a cut link, each round ends with a timeout. A voter gives up sooner then, or it would count as offline and lose its leases.
+const cutOffMs = 4_000;
 // A member that is asked for the leader may hold the request this long until it knows one, which is cheaper than polling.
 const patientMs = 1_000;
 const patientRounds = 5;
@@ -78,6 +80,9 @@ export class LeaderLink {
   #toldReplica = false;
   /** The hub that this member is connected to because it has no replica. */
   #hubAsSpare: string | undefined;
+  /** This voter follows through another member because its database cannot reach the leader either. */
+  #isCutOff = false;
+  #searchStartMs = 0;
   /** This member is stopping. It keeps following, but the leader no longer counts on it. */
   #isLeaving = false;
   #wake: (() => void) | undefined;
@@ -104,6 +109,8 @@ export class LeaderLink {
     const review = (): void => {
       if (this.#options.isLeading()) this.#connection?.close(new Error('this member is now the leader'));
       this.#leaveDeposed();
+      if (this.#isCutOff && this.#options.leaderHint() !== undefined)
+        this.#connection?.close(new Error('the leader is reachable again'));
       if (this.#hubAsSpare !== undefined && this.#hasReplica())
         this.#connection?.close(new Error('this member has a replica'));
       this.#reportReplica();
@@ -139,6 +146,7 @@ export class LeaderLink {
     let pauseMs = shortPauseMs;
     let failedRounds = 0;
     while (!signal.aborted) {
+      if (failedRounds === 0) this.#searchStartMs = this.#options.clock.monotonicMs();
       // Try the named successor first, and without a pause.
       this.#told = this.#successor;
       const hasFollowed = !this.#options.isLeading() && (await this.#tryAll(failedRounds, signal));
@@ -220,13 +228,22 @@ export class LeaderLink {
       if (await this.#try(peer, ask, signal)) return true;
       if (signal.aborted || this.#options.isLeading()) return false;
     }
-    // There has been a leader for a while that this member cannot reach. Try through other members, which may reach it.
-    if (this.#told === undefined || failedRounds < unreachableRounds) return false;
-    return await this.#tryHubs(
-      [...this.#idsOf(this.#hubs), ...tried],
-      { isHub: true, isDetour: true },
-      signal,
-    );
+    return await this.#tryDetour(tried, failedRounds, signal);
+  }
+
+  /** If there has been a leader for a while that this member cannot reach, tries through other members, which may reach it. */
+  async #tryDetour(tried: ReadonlySet<string>, failedRounds: number, signal: AbortSignal): Promise<boolean> {
+    if (this.#told === undefined) return false;
+    const { clock, leaderHint } = this.#options;
+    const isLate = clock.monotonicMs() - this.#searchStartMs >= cutOffMs;
+    const isCutOff = isLate && this.#options.isVoter(this.#options.self.name) && leaderHint() === undefined;
+    if (!isCutOff && failedRounds < unreachableRounds) return false;
+    const [leader] = this.#idsOf([this.#told]);
+    const others = [...this.#idsOf(this.#hubs), ...tried].filter((id) => id !== leader);
+    this.#isCutOff = isCutOff;
+    const hasFollowed = await this.#tryHubs(others, { isHub: true, isDetour: true }, signal);
+    this.#isCutOff = false;
+    return hasFollowed;
   }
 
   #idsOf(names: readonly string[]): readonly string[] {
@@ -303,6 +320,7 @@ export class LeaderLink {
   /** Follows one leader over the connection, until its feed ends. */
   async #followOnce(follower: FollowerConnection, peer: Peer, ask: Ask): Promise<Outcome> {
     const { connection } = follower;
+    if (this.#isCutOff && this.#options.leaderHint() !== undefined) return 'refused';
     if (ask.isHub !== true && !(await this.#isLeader(connection, peer, ask))) return 'refused';
     // This member may have learned of its replica during the handshake.
     if (ask.isHub === true && ask.isDetour !== true && this.#hasReplica()) return 'refused';

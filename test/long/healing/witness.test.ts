@@ -10,10 +10,10 @@ import { useTestCluster, writeContexts } from '../../support/cluster.ts';
 import { elapse } from '../../support/elapse.ts';
 import { eventually } from '../../support/eventually.ts';
 import { Database, execIn, importDatabaseImage } from '../../support/workloads/database.ts';
-import { killHost, runningOn, runsOf, turnHealingOn, untilHeld } from '../../support/workloads/healing.ts';
+import { killHost, runningOn, runsOf, untilHeld } from '../../support/workloads/healing.ts';
 
 // Longer than the healing threshold and a run lease together.
-const outageMs = 65_000;
+const outageMs = 70_000;
 const hideScript = `
 for directory in /usr/share/lxc /usr/share/qemu; do mount -t tmpfs none $directory; done
 for file in /usr/lib/*/liblxc.so.1 /usr/bin/qemu-system-* /usr/bin/qemu-img; do mount --bind /dev/null $file; done
@@ -43,6 +43,7 @@ describe('long: PostgreSQL on two hosts, with a witness that is 50 ms away and h
       for (const { status } of all)
         assert.deepEqual([status?.state, status?.databaseRole], ['Online', 'voter']);
       assert.match((await cluster().get(clusters, 'cluster')).status?.leader ?? '', /n[12]/);
+      assert(all.every(({ status }) => status?.follows !== 'n3'));
     });
 
   async function restart(index: number): Promise<void> {
@@ -115,32 +116,13 @@ describe('long: PostgreSQL on two hosts, with a witness that is 50 ms away and h
   });
 
   it('runs the database with a standby copy', async () => {
-    await Promise.all([turnHealingOn(cluster()), importDatabaseImage(cluster())]);
+    await Promise.all([muster('cluster set cluster.healing_threshold=20'), importDatabaseImage(cluster())]);
     await muster('storage create fast btrfs size=6GiB');
-    await muster('launch postgres db --target n1 --storage fast');
-    await database.create(execIn(cluster(), 'db'));
+    // n1 leads, so the lease of an instance on n2 depends on the links.
+    await muster('launch postgres db --target n2 --storage fast');
+    await database.create(execIn(cluster(), 'db', 'n2'));
     await patch({ placement: null, standby: { everySeconds: 20, maxAgeSeconds: 3_600 } });
-    await untilHeld(cluster(), 'db', (on) => on === 'n1');
-  });
-
-  it('serves again after the loss of the first host, with all that was predicted', () => loseHost(1, 2));
-  it('serves again after the loss of the second host, with all that was predicted', () => loseHost(2, 1));
-
-  it('is not disturbed by the loss of the witness', async () => {
-    await untilHeld(cluster(), 'db', () => true);
-    await killHost(member(3));
-    await assertUndisturbed();
-    await restart(3);
-  });
-
-  it('moves to the host that does not lead, whose lease depends on the links', async () => {
-    const to = (await cluster().get(clusters, 'cluster')).status?.leader === 'n1' ? 'n2' : 'n1';
-    if (to === 'n2') {
-      await muster('move db --target n2');
-      await patch({ placement: null });
-      await database.resume(execIn(cluster(), 'db', to));
-    }
-    await untilHeld(cluster(), 'db', (on) => on === to);
+    await untilHeld(cluster(), 'db', (on) => on === 'n2');
   });
 
   for (const [from, to] of [
@@ -163,4 +145,14 @@ describe('long: PostgreSQL on two hosts, with a witness that is 50 ms away and h
       for (const one of [from, to]) await nft(one, 'delete table ip cut');
       await untilHealthy();
     });
+
+  it('is not disturbed by the loss of the witness', async () => {
+    await untilHeld(cluster(), 'db', () => true);
+    await killHost(member(3));
+    await assertUndisturbed();
+    await restart(3);
+  });
+
+  it('serves again after the loss of its host, with all that was predicted', () => loseHost(2, 1));
+  it('serves again after the loss of the other host, with all that was predicted', () => loseHost(1, 2));
 });
